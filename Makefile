@@ -2,7 +2,7 @@
 GO ?= go
 # The race detector needs a C compiler on Linux.
 RACE := $(if $(shell command -v $${CC:-cc} 2>/dev/null),-race)
-GO_RACE = $(if $(RACE),CGO_ENABLED=1) $(GO)
+WITH_RACE = $(if $(RACE),CGO_ENABLED=1)
 # Other programs that some tests need; .ci/run installs them.
 PEERS = unbound gdnsd knotd named nsd pdns_server sqlite3 dnsperf kdig nsupdate knsupdate
 PEERS += zonemaster-cli dnsviz delv ldns-verify-zone certbot lego pebble
@@ -24,8 +24,10 @@ LAZY_GC = -toolexec 'env GOGC=off GOMEMLIMIT=1GiB'
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
 .PHONY: build run ui docs site packages reproducible geo clean help
-.PHONY: test check check-go check-ui test-all test-long test-black-box test-race test-slow compile-black-box compile-race test-unprivileged test-replay peers
-.PHONY: fuzz sim sim-clients sim-edges e2e rekey-test faults recipes certificates anycast traffic current dnssec kubernetes ui-stories terraform packages-test
+.PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-black-box compile-race
+.PHONY: test-slow test-slow-black-box test-slow-race test-raced-program test-unprivileged test-complete test-replay peers
+.PHONY: fuzz sim sim-clients sim-edges e2e rekey-test faults faults-lan faults-oceans upgrades-lan upgrades-oceans
+.PHONY: recipes certificates anycast traffic current current-probes dnssec kubernetes ui-stories ui-stories-all terraform packages-test
 .PHONY: bench bench-everything bench-burst bench-memory bench-age bench-drills bench-edges soak harm real-clients brownouts oceans roles
 
 ##@ Build
@@ -86,28 +88,46 @@ help: ## list the targets
 
 ##@ Test
 
-# Many tests wait more than they compute, so a small machine runs more packages at once than it has cores. On a larger
-# one Go decides, because it knows a container's CPU limit and getconf does not.
-OVERCOMMIT = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo -p $$((n + 2)))
-TEST_FLAGS = $(LAZY_GC) -vet off $(OVERCOMMIT)
-
-# Packages start in the order given. These take longest, and would otherwise end the run alone.
-LONGEST = ./raftstore ./web ./cmd/meridian/node ./probes
+# A test states its own tier: see cmd/meridian/test/tier. Nothing here decides that by a test's name. testrun runs the
+# packages of -nodes one at a time, after the others and with nothing beside them.
+TESTRUN = $(GO) tool testrun
+TEST_FLAGS = $(LAZY_GC) -vet off -timeout 60m
+LONG = MERIDIAN_TIER=long
 
 # Property tests draw the same cases in every run, so that a failure belongs to the change under test. `make sim` draws
 # new ones.
 export RAPID_SEED ?= 1
 
+# tested returns those of the given packages that have tests. mentioning returns those whose tests match an expression.
+tested = $(patsubst $(MODULE)/%,./%,$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $1))
+mentioning = $(filter $(call tested,./...),$(call folders,$1,*_test.go))
+folders = $(patsubst %/,%,$(sort $(dir $(shell grep -rlE --include '$2' --exclude-dir node_modules --exclude-dir bin '$1' .))))
+MODULE = github.com/meridian-gtm/meridian
+
+# The tests of BLACK_BOX start the built program. Those of WITH_NODES start that, nodes in their own process, or other
+# servers. The quick suite runs only a part of SHORTENED.
+BLACK_BOX = $(filter ./cmd/meridian/test/%,$(call mentioning,harness\.Main))
+WITH_NODES = $(call mentioning,(harness|peertest)\.[A-Z])
+SHORTENED = $(call mentioning,testing\.Short|(tier|harness|peertest)\.[A-Z]) $(PROVIDER)
+PROVIDER = ./cmd/terraform-provider-meridian
+
+# run_tests returns the command that tests the given packages. Flags of go test can follow it.
+run_tests = $(TESTRUN) -units '$(filter-out $(WITH_NODES),$1)' -nodes '$(filter $(WITH_NODES),$1)' -- $(TEST_FLAGS)
+
+# black_box is like run_tests, but takes the names of folders in cmd/meridian/test.
+black_box = $(TESTRUN) -nodes '$(addprefix ./cmd/meridian/test/,$1)' -- $(TEST_FLAGS) -count 1
+
 # The quick suite does not compile the packages whose tests all need real nodes or other servers, nor the Terraform
-# provider, whose libraries take a minute.
-ONLY_SLOW = $(addprefix %/test/,bench conformance dnssec faults kubernetes packaging terraform ttlwindow) %/terraform-provider-meridian
-WITH_TESTS = $(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
+# provider, whose libraries take a minute. Packages start in the order given, so the longest come first.
+QUICK_NODES = ./raftstore ./cmd/meridian/test/e2e
+QUICK_FIRST = ./web ./cmd/meridian/node ./probes
+NOT_QUICK = $(addprefix %/test/,bench conformance dnssec faults kubernetes packaging terraform ttlwindow) $(PROVIDER)
+QUICK = $(QUICK_FIRST) $(filter-out $(QUICK_FIRST) $(QUICK_NODES) $(NOT_QUICK),$(call tested,./...))
 
 test: ## the quick suite
-	@$(GO) test $(TEST_FLAGS) -short -timeout 10m $(LONGEST) $(filter-out $(ONLY_SLOW),$(WITH_TESTS))
-	@echo 'This was the quick suite. It left out the race detector, the slowest unit tests, most seeds of the simulations'
-	@echo 'and property tests, the Terraform provider, and the tests with real nodes or other servers, except one failover'
-	@echo 'and one drain. To run them all: make test-all'
+	@echo 'The quick suite leaves out the race detector, the slowest unit tests, most seeds of the simulations and property'
+	@echo 'tests, the Terraform provider, and the tests with real nodes or other servers, except one failover and one drain.'
+	@$(TESTRUN) -units '$(QUICK)' -nodes '$(QUICK_NODES)' -- $(TEST_FLAGS) -short -timeout 10m
 
 check: check-go check-ui ## formatting, vet, staticcheck, go.mod, and with npm the UI's types and unit tests
 
@@ -120,92 +140,56 @@ check-go: ## only the checks of the Go code
 check-ui: $(if $(NPM),web/ui/node_modules/.installed) ## only the checks of the UI (needs npm)
 	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'No npm: the UI is not checked.')
 
-test-all: peers ## every test: the quick suite, and the next four targets
-	@$(MAKE) --no-print-directory -k test test-long test-black-box test-race test-slow
+# The gate runs these with the race detector, and the long tier every package that starts goroutines.
+RACED = $(call tested,./raftstore/... ./dnsserver/... ./probes/... ./cmd/meridian/node/...)
+WITH_GOROUTINES = $(filter $(call tested,./...),$(call folders,^\s*go \w|\.Go\W|AfterFunc|httptest\.New\w*Server,*.go))
 
-# These only compute. The race detector would find nothing in them, and make them ten times slower.
-PURE = ./policy/... ./web/internal/suggest ./cmd/terraform-provider-meridian
-PURE += $(addprefix ./cmd/meridian/,accesslog internal/manual internal/reference test/answers test/compat test/house tfconfig)
-# These are the exceptions, which start goroutines: a whole package, and single tests of others.
-CONCURRENT = ./policy/budget
-CONCURRENT_TESTS = -run 'Concurrent|ReplayIsDeterministic' ./policy/change ./policy/cowtree ./policy/snapshot
+test-long: peers ## the gate: in full, what the quick suite skips or shortens, except the packages of the next two targets
+	@$(call run_tests,$(filter-out $(BLACK_BOX) $(RACED),$(SHORTENED)))
 
-# shortened takes a list of packages, and returns those in which the quick suite skips or shortens tests.
-shortened = $(sort $(dir $(shell grep -rlE --include '*_test.go' 'testing\.Short|peertest\.' $(1:/...=))))
+test-black-box: peers compile-black-box ## the gate: the tests that start the built program
+	@$(call run_tests,$(BLACK_BOX))
 
-# The simulations only compute too, but are in a package that runs under the race detector.
-SIMULATIONS = -run TestSimulation
-
-# This target and the next three run their later commands even if one fails.
-test-long: ## what the quick suite shortens among the tests that only compute
-	$(GO) test $(LAZY_GC) -vet off -timeout 60m $(call shortened,$(PURE)) ./cmd/terraform-provider-meridian; first=$$?; \
-	$(GO) test $(LAZY_GC) -vet off -timeout 60m $(SIMULATIONS) ./cmd/meridian/node && exit $$first
-
-# These tests start the built program, so the race detector would only watch the tests themselves.
-BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging faults ttlwindow clients kubernetes)
-# Its burst of requests takes every core, and would make the others' nodes time out.
-BURST = ./cmd/meridian/test/bench
-
-# Each of these black-box tests takes a minute or so, or compiles or computes so much that other tests' nodes time out.
-SLOW_TESTS = TestE2EPanic TestE2EChangeForSmallestNode TestE2ECrashLoopOfChecks TestSidecarsOfAFleet TestRandomEdits
-SLOW_TESTS += TestReferenceExamples TestProductionPageFrom TestReplaceEveryMachine TestPrometheusWatches
-SLOW_TESTS += TestE2EFlattenedHostname TestE2EHandover TestScripts TestCertificateClients TestDocsExamples$$ TestDrillsFromCI
-SLOW_TESTS += TestRecipeSitesTwoAndOne TestRecipeSitesOneAndOne TestChartSurvivesRescheduling TestChartRecovers
-
-# Two packages at once make two tests for each core. A test's nodes use the CPU while they wait too, so with more
-# tests the run gets no shorter, and probes and elections time out.
-test-black-box: peers compile-black-box ## the tests that start the built program
-	$(GO) test $(LAZY_GC) -vet off -p 2 -timeout 60m -skip $(call any_of,$(SLOW_TESTS)) $(BLACK_BOX); first=$$?; \
-	$(GO) test $(TEST_FLAGS) -timeout 30m $(BURST) && exit $$first
-
-# These mostly compute, and take minutes each under the race detector. The tests of ./cmd/meridian/node run much of their
-# concurrent code with it, so only test-slow uses it on their own tests.
-SLOW_TO_RACE = ./web ./dnsserver/answer $(addprefix ./cmd/meridian/,client migrate node/notify test/requests test/scenarios)
-SLOW_TO_RACE += $(addprefix ./cmd/meridian/node/internal/,admission incidents window) $(CONFORMANCE)
-SLOW_TO_RACE += ./policy/capacity ./policy/geo
-CONFORMANCE = ./cmd/meridian/test/conformance
-
-# These compare Meridian with other DNS servers. The long forms of the rest of SLOW_TO_RACE are left to test-slow.
-COMPARED = $(CONFORMANCE) ./cmd/meridian/migrate
-
-# These take longest under the race detector, which runs the rest of their packages in test-race.
-SLOW_RACED_TESTS = TestSimulation TestSystemdUnit TestRandomNamesDoNotGrowHeap TestReportsAtAConstantRate TestBigWriteAcrossLeaders
-SLOW_RACED_TESTS += TestOthersJoinWhatWasRecovered TestOneDamagedFile TestRekeyWithoutSomeMembers TestRecoverDuringRekey
-SLOW_RACED_TESTS += TestAllKnownNodesAreReplaced TestClientsLeaveABrownoutInTime TestConfirmSurvivesPacketLoss
-SLOW_RACED_TESTS += TestConfirmFindsFailuresQuickly TestHostileResponses TestAgreesWithCurl
-SLOW_RACED_TESTS += TestWhatIsNotABrownout TestTenThousandChecksSpread TestConfirmBoundsProbesPerVantage TestManualLeavesTheRunningCommandAlone
-
-# any_of turns a list of tests into a pattern for -run or -skip.
-any_of = '$(subst $() ,|,$(strip $1))'
-
-RACED = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(BURST) $(PURE) $(SLOW_TO_RACE)),$(WITH_TESTS)) $(CONCURRENT)
-
-test-race: peers ## the tests that run Meridian's goroutines in their own process, most with the race detector
+test-race: peers ## the gate: raftstore, dnsserver, probes and the node in full, with the race detector if you have a C compiler
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
-	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m -skip $(call any_of,$(SLOW_RACED_TESTS)) $(filter-out $(SLOW_TO_RACE),$(LONGEST)) $(RACED); first=$$?; \
-	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS); second=$$?; \
-	$(GO) test $(TEST_FLAGS) -timeout 60m $(COMPARED) && exit $$((first || second))
+	@$(WITH_RACE) $(call run_tests,$(RACED)) $(RACE)
 
-test-slow: peers compile-black-box ## the longest black-box and property tests, and the race detector on the tests that mostly compute
-	$(GO) test $(LAZY_GC) -vet off -p 1 -timeout 60m -run $(call any_of,$(SLOW_TESTS)) $(BLACK_BOX); first=$$?; \
-	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SLOW_TO_RACE); second=$$?; \
-	$(GO) test $(TEST_FLAGS) -timeout 60m $(call shortened,$(SLOW_TO_RACE)); third=$$?; \
-	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m -run $(call any_of,$(SLOW_RACED_TESTS)) $(RACED) && exit $$((first || second || third))
+test-all: peers ## every Go test of both tiers: the quick suite, and the next three targets; takes hours
+	@$(MAKE) --no-print-directory -k test test-slow test-slow-black-box test-slow-race
 
-# These two targets only compile, and CI calls them while its cores would otherwise be idle. The black-box tests depend
-# on compile-black-box, because a compiler beside them would starve their nodes.
+test-slow: peers ## the long tier: every test that does not start the built program
+	@$(LONG) $(call run_tests,$(filter-out $(BLACK_BOX),$(call tested,./...)))
+
+FOLDERS ?= $(notdir $(BLACK_BOX))
+test-slow-black-box: peers compile-black-box ## the long tier: the tests that start the built program, or only those in FOLDERS, as in FOLDERS='e2e docs'
+	@$(LONG) $(call black_box,$(FOLDERS)) -timeout 180m
+
+test-slow-race: peers ## the long tier: the race detector on every package that starts goroutines
+	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
+	@$(LONG) $(WITH_RACE) $(call run_tests,$(filter-out $(BLACK_BOX),$(sort $(RACED) $(WITH_GOROUTINES)))) $(RACE)
+
+# A raced node is several times slower, so these are tests that allow much time.
+test-raced-program: peers ## failovers, drains, a rekey and an upgrade, against a program with the race detector (needs a C compiler; the upgrade needs root)
+	@$(LONG) MERIDIAN_TEST_RACE=1 $(call black_box,e2e faults) -run '^TestFailoverAndDrain$$|^TestE2ERealFailover$$|^TestE2EEdges$$|^TestRekey$$/^plain$$|^TestFaultRollingUpgrade$$/$(LAST_RELEASE)'
+
+LAST_RELEASE = $(shell sed -n 's/^var ReleasedCommits = .*"\(.*\)"}$$/\1/p' cmd/meridian/test/harness/repository_files.go)
+
+# The black-box tests build these programs themselves, and would otherwise compile them beside other tests' nodes.
 compile-black-box:
-	$(GO) list $(LAZY_GC) -export -test $(BLACK_BOX) ./cmd/terraform-provider-meridian >/dev/null
+	$(GO) build $(LAZY_GC) ./cmd/meridian $(PROVIDER)
 
 compile-race:
-	$(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(RACED) >/dev/null
+	$(WITH_RACE) $(GO) test $(RACE) $(TEST_FLAGS) -c -o /dev/null $(RACED)
 
 # These behave differently without root: thread priorities, raw sockets, inherited sockets, programs and file owners.
 PRIVILEGED = -run 'Priority|ICMP|Socket|TestExec|GracefulRestart|TestRecover|TestNode|Local|DataDir|TestBackups'
-PRIVILEGED += ./cmd/meridian/node ./probes ./web ./dnsserver ./cmd/meridian/node/internal/datadir
 
 test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
-	$(GO) test $(TEST_FLAGS) -count 1 -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
+	@[ "$$(id -u)" = 0 ] || { echo 'Not root, so the other targets have tested that already.'; exit; }; \
+	$(call run_tests,./cmd/meridian/node ./probes ./web ./dnsserver ./cmd/meridian/node/internal/datadir) -count 1 -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
+
+test-complete: ## check that the results that .ci/run has left in bin/ci account for every test
+	$(TESTRUN) check bin/ci/*.jsonl
 
 test-replay: ## only the logs of earlier releases, which this build must apply as they did
 	$(GO) test $(LAZY_GC) -vet off -count 1 -v -run '^TestReplayReleasedLogs$$' ./policy/change
@@ -220,9 +204,9 @@ fuzz: ## every fuzz target whose name matches FUZZ, for FUZZTIME each, as in FUZ
 	@failed=; for pkg in $$(git grep -l '^func Fuzz' -- '*_test.go' | xargs -n 1 dirname | sort -u); do \
 		for name in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9_]*\)(.*/\1/p' $$pkg/*_test.go | grep -E '$(FUZZ)'); do \
 			echo "$$pkg $$name"; \
-			$(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x ./$$pkg || failed="$$failed $$pkg:$$name"; \
+			$(TESTRUN) -units ./$$pkg -- $(TEST_FLAGS) -timeout 0 -v -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x || failed="$$failed $$pkg:$$name"; \
 		done; \
-	done; [ -z "$$failed" ] || { echo "Findings in:$$failed"; exit 1; }
+	done; [ -z "$$failed" ] || { git ls-files -o '*/testdata/fuzz/*' | xargs tail -v -n +1; echo "Findings in:$$failed"; exit 1; }
 
 sim: ## 1,000 random schedules of faults over five simulated machines, and 1,000 against what clients get
 	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -count 1 -run TestSimulation -timeout 120m ./cmd/meridian/node
@@ -231,56 +215,79 @@ sim: ## 1,000 random schedules of faults over five simulated machines, and 1,000
 	RAPID_SEED=0 RAPID_CHECKS=500 $(GO) test -count 1 -timeout 60m ./policy/...
 
 sim-clients: ## only the 1,000 schedules against what clients get, and 20 of partial failures
-	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -vet off -run TestSimulationOfClients -timeout 120m ./cmd/meridian/node
-	MERIDIAN_SIM=100 $(GO) test -vet off -run TestSimulationOfBrownouts -timeout 120m ./cmd/meridian/node
+	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(TESTRUN) -units ./cmd/meridian/node -- $(TEST_FLAGS) -run TestSimulationOfClients -timeout 120m
+	MERIDIAN_SIM=100 $(TESTRUN) -units ./cmd/meridian/node -- $(TEST_FLAGS) -run TestSimulationOfBrownouts -timeout 120m
 
 sim-edges: ## ten schedules against what clients get from five voters and 100 edges, a tenth of them dead, slow or cut off
 	MERIDIAN_SIM=$${MERIDIAN_SIM:-100} MERIDIAN_SIM_EDGES=100 $(GO) test -vet off -count 1 -run TestSimulationOfEdges -timeout 120m ./cmd/meridian/node
 
 e2e: PEERS += $(E2E_PEERS)
-e2e: build peers $(if $(NPM),web/ui/node_modules/.installed) ## the end-to-end tests many times, with percentiles, and all stories of the UI; as root, with knot-resolver and nftables, also failover through real resolvers
-	MERIDIAN_E2E_RUNS=$${MERIDIAN_E2E_RUNS:-30} $(GO) test -count 1 -v -run TestE2E -timeout 180m -p 1 ./cmd/meridian/test/e2e ./cmd/meridian/test/dnssec ./cmd/meridian/test/ttlwindow
-	@if [ -n "$(NPM)" ] && command -v $${CHROMIUM:-chromium} >/dev/null; then cd web/ui && node stories/run.mjs; else echo 'Not installed: npm or chromium. The stories of the UI are skipped (Debian: apt-get install nodejs npm chromium).'; fi
+e2e: build peers ## the end-to-end tests many times, with percentiles, and all stories of the UI; as root, with knot-resolver and nftables, also failover through real resolvers
+	$(LONG) MERIDIAN_E2E_RUNS=$${MERIDIAN_E2E_RUNS:-30} $(call black_box,e2e dnssec ttlwindow) -v -run TestE2E -timeout 180m
+	@$(MAKE) --no-print-directory ui-stories-all
 
 rekey-test: ## rekey real nodes under queries, with the leader killed in each step, and with all nodes restarted in each
-	MERIDIAN_REKEY=all $(GO) test -count 1 -v -run TestRekey -timeout 30m ./cmd/meridian/test/e2e
+	$(LONG) $(call black_box,e2e) -v -run TestRekey
 
-ui-stories: build web/ui/node_modules/.installed ## a short set of stories of the UI, with a real browser against a real demo (needs npm and chromium)
-	cd web/ui && node stories/run.mjs --short
+# stories returns the command that runs the UI's stories with the given flags, or says what they lack.
+stories = @if [ -n "$(NPM)" ] && command -v $${CHROMIUM:-chromium} >/dev/null; then cd web/ui && node stories/run.mjs $1; \
+	else echo 'Not installed: Node.js 20 or chromium. The stories of the UI are skipped (Debian: apt-get install nodejs npm chromium).'; fi
 
-faults: ## check clients' answers while machines die, lose their disks and are upgraded from each release, on a LAN and across oceans (as root, with iproute2 and nftables); takes meridian-COMMIT from the directory MERIDIAN_RELEASES instead of building it
-	MERIDIAN_FAULTS=1 $(GO) test -count 1 -v -run TestFault -timeout 60m ./cmd/meridian/test/faults
-	MERIDIAN_FAULTS=oceans $(GO) test -count 1 -v -run TestFault -timeout 90m ./cmd/meridian/test/faults
+ui-stories: build $(if $(NPM),web/ui/node_modules/.installed) ## the gate's stories of the UI, with a real browser against a real demo (needs npm and chromium)
+	$(call stories,--short)
+
+ui-stories-all: build $(if $(NPM),web/ui/node_modules/.installed) ## every story of the UI, on each screen
+	$(call stories)
+
+faults: ## check clients' answers while machines die, lose their disks and are upgraded from each release, on a LAN and across oceans (as root, with iproute2 and nftables); keeps the releases that it builds in bin/releases, or in MERIDIAN_RELEASES
+	@$(MAKE) --no-print-directory -k faults-lan upgrades-lan faults-oceans upgrades-oceans
+
+UPGRADES = 'TestFaultVersionsAreMixed|TestFaultRollingUpgrade'
+
+faults-lan: ## the first part of faults: on a LAN, without the upgrades
+	$(LONG) $(call black_box,faults) -skip $(UPGRADES)
+
+faults-oceans: ## the same across oceans
+	$(LONG) MERIDIAN_FAULTS=oceans $(call black_box,faults) -run TestFault -skip $(UPGRADES)
+
+upgrades-lan: ## the second part of faults: upgrades from each release, on a LAN
+	$(LONG) $(call black_box,faults) -run $(UPGRADES)
+
+upgrades-oceans: ## the same across oceans
+	$(LONG) MERIDIAN_FAULTS=oceans $(call black_box,faults) -run $(UPGRADES)
 
 recipes: ## every recipe with nodes on three continents and 1% loss (as root, with iproute2); MERIDIAN_CURRENT adds the servers of make current; takes 12 minutes
-	MERIDIAN_RECIPES=$${MERIDIAN_RECIPES:-90s} $(GO) test -count 1 -v -run TestRecipe -parallel 3 -timeout 60m ./cmd/meridian/test/docs
+	$(LONG) MERIDIAN_RECIPES=$${MERIDIAN_RECIPES:-90s} $(call black_box,docs) -v -run TestRecipe
 
 certificates: bin/tools/pebble ## certbot and lego 4 in two regions, in the layout of docs/start/production.md (as root, with nsd and unbound)
-	MERIDIAN_CERTIFICATES=1 $(GO) test -count 1 -v -run TestProductionPage ./cmd/meridian/test/docs
+	$(LONG) $(call black_box,docs) -v -run TestProductionPage
 
 anycast: ## the recipe in deploy/anycast against a real router (as root, with bird2, iproute2 and dig)
-	MERIDIAN_ANYCAST=1 $(GO) test -count 1 -v -run TestAnycast -timeout 15m ./cmd/meridian/test/faults
+	$(LONG) $(call black_box,faults) -v -run TestAnycast
 
 traffic: ## drains with keep-alive clients in Go and Node.js, behind unbound, nginx, HAProxy and Prometheus, also with a dead log shipper or exporter
-	MERIDIAN_TRAFFIC=1 $(GO) test -count 1 -v -run TestTrafficLeaves -timeout 20m ./cmd/meridian/test/e2e
+	$(LONG) $(call black_box,e2e) -v -run TestTrafficLeaves
 
 current: ## the probes, and as root the recipes, against current servers, whose bin directories MERIDIAN_CURRENT=DIR:DIR lists
 	@[ -n '$(MERIDIAN_CURRENT)' ] || { echo 'Set MERIDIAN_CURRENT=DIR:DIR... to the bin directories of Patroni 4 from PyPI, and of mysql-server, mysql-client, mongodb, postgresql, go-cockroach, seaweedfs and minio-server from conda-forge.'; exit 1; }
-	MERIDIAN_CURRENT='$(MERIDIAN_CURRENT)' $(GO) test -count 1 -v -run 'Current|Agrees|^TestPostgres' -timeout 30m ./probes
-	MERIDIAN_CURRENT='$(MERIDIAN_CURRENT)' $(GO) test -count 1 -v -run TestRecipe -timeout 30m ./cmd/meridian/test/docs
+	@$(MAKE) --no-print-directory current-probes
+	$(LONG) $(call black_box,docs) -run TestRecipe
+
+current-probes: ## only the probes of make current
+	$(LONG) $(call run_tests,./probes) -count 1 -run 'Current|Agrees|^TestPostgres'
 
 dnssec: ## rollovers, outages and moves of signed zones, watched by three validating resolvers (as root, with knot-resolver)
-	MERIDIAN_E2E_RUNS=1 $(GO) test -count 1 -v -run 'TestLab$$|TestE2ELab' -timeout 60m ./cmd/meridian/test/dnssec
+	$(LONG) $(call black_box,dnssec) -v
 
-kubernetes: bin/tools/external-dns-0.21 bin/tools/external-dns-0.22 ## two versions of ExternalDNS, and the Helm chart, against real API servers (needs etcd, helm from make bin/tools/helm, and kube-apiserver from conda-forge's kubernetes-server); the first run is slow
-	MERIDIAN_KUBERNETES=1 $(GO) test -count 1 -v -timeout 30m ./cmd/meridian/test/kubernetes
+kubernetes: bin/tools/helm bin/tools/external-dns-0.21 bin/tools/external-dns-0.22 ## two versions of ExternalDNS, and the Helm chart, against real API servers (needs etcd, and kube-apiserver from conda-forge's kubernetes-server); the first run is slow
+	$(LONG) $(call black_box,kubernetes)
 
 TF ?= tofu
-terraform: ## the provider under OpenTofu, or Terraform with TF=terraform: every example in docs/ (as root), and 1,000 resources while the leader dies
-	MERIDIAN_TERRAFORM=1 MERIDIAN_TF=$(TF) $(GO) test -count 1 -v -timeout 30m ./cmd/meridian/test/terraform
+terraform: compile-black-box ## the provider under OpenTofu, or Terraform with TF=terraform: every example in docs/ (as root), and 1,000 resources while the leader dies
+	$(LONG) MERIDIAN_TF=$(TF) $(call black_box,terraform)
 
 packages-test: bin/tools/nfpm bin/tools/helm ## install, upgrade and remove the packages, and run the image and chart (as root, with debootstrap, systemd-container, rpm, skopeo and umoci)
-	MERIDIAN_PACKAGES=1 $(GO) test -count 1 -v -run 'TestPackage|TestChart' -timeout 60m ./cmd/meridian/test/packaging
+	$(LONG) $(call black_box,packaging)
 
 ##@ Measure
 

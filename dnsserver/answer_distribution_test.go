@@ -11,6 +11,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
@@ -65,9 +66,7 @@ func weightedState(t *testing.T) *policy.State {
 // with the distribution that explain reports. The choice of clients is seeded but the server's choice of answers is
 // not, so the test fails by chance once in a million runs.
 func TestAnswersMatchExplainedDistribution(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	table, err := geo.Embedded()
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
@@ -66,6 +67,7 @@ func (m *realMySQL) member(t *testing.T) dbMember {
 }
 
 func TestCurrentMySQLLogin(t *testing.T) {
+	tier.Long(t, "needs a large server that Debian lacks")
 	m := startMySQL(t, 1)
 	m.sql(t, "CREATE USER old IDENTIFIED WITH sha256_password BY '"+peertest.Password+"'; GRANT REPLICATION CLIENT ON *.* TO old")
 	file := func(name string) string {
@@ -111,6 +113,7 @@ func TestCurrentMySQLLogin(t *testing.T) {
 }
 
 func TestCurrentMySQLPair(t *testing.T) {
+	tier.Long(t, "needs a large server that Debian lacks")
 	a, b := startMySQL(t, 1), startMySQL(t, 2)
 	follow := func(m, source *realMySQL) {
 		m.sql(t, fmt.Sprintf("CHANGE REPLICATION SOURCE TO SOURCE_HOST='%s', SOURCE_PORT=%d, SOURCE_USER='app', SOURCE_PASSWORD='%s', SOURCE_SSL=1, SOURCE_AUTO_POSITION=1; START REPLICA",
@@ -127,6 +130,7 @@ func TestCurrentMySQLPair(t *testing.T) {
 // TestCurrentGroupReplication has the members talk through MySQL's own port, because XCom would listen on every address.
 // They use 127.0.0.1, because a member must have an interface's own address.
 func TestCurrentGroupReplication(t *testing.T) {
+	tier.Long(t, "needs a large server that Debian lacks")
 	var group []*realMySQL
 	var members []dbMember
 	for i := range 3 {
@@ -228,6 +232,7 @@ func mongoCommand(port int, db string, command ...bson.E) error {
 
 // TestCurrentMongoDB uses one replica set, of configuration servers, so that a mongos needs no other.
 func TestCurrentMongoDB(t *testing.T) {
+	tier.Long(t, "needs a large server that Debian lacks")
 	start := func(program string, args ...string) dbMember {
 		port, dir := peertest.Port(t), peertest.Dir(t, "")
 		args = append(args, "--bind_ip", peertest.Host, "--port", strconv.Itoa(port), "--nounixsocket", "--quiet")
@@ -264,6 +269,7 @@ func TestCurrentMongoDB(t *testing.T) {
 
 // TestCurrentObjectStore tries the recipe's advice for a store without MinIO's health paths.
 func TestCurrentObjectStore(t *testing.T) {
+	tier.Long(t, "needs a large server that Debian lacks")
 	program, dir := peertest.CurrentProgram(t, "weed"), peertest.Dir(t, "")
 	identities := peertest.PrivateFile(t, "", `{"identities": [{"name": "anonymous", "actions": ["Read:public"]},
 		{"name": "admin", "credentials": [{"accessKey": "a", "secretKey": "b"}], "actions": ["Admin"]}]}`)

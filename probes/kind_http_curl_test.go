@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
@@ -137,7 +137,7 @@ func TestAgreesWithCurl(t *testing.T) {
 			s := newWebSite(t, pem)
 			start(s, t)
 			up, different := map[string]int{}, 0
-			cases := webCases(s, os.Getenv(peertest.CurrentEnv) != "")
+			cases := webCases(s, tier.IsLong())
 		next:
 			for _, c := range cases {
 				got := c.probe(t, pem)

@@ -8,11 +8,11 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/probes/peertest"
@@ -69,9 +69,7 @@ func TestPatroniWithPrivateCAMock(t *testing.T) {
 
 // TestPatroniAgrees runs real Patroni, which must accept the successor that is chosen. Version 4 runs in quorum mode.
 func TestPatroniAgrees(t *testing.T) {
-	if os.Getenv(peertest.CurrentEnv) == "" {
-		t.Skipf("slow; set %s", peertest.CurrentEnv)
-	}
+	tier.Long(t, "waits for several switchovers of real Patroni")
 
 	version := peertest.Run(t, exec.Command(peertest.Program(t, "patroni"), "--version"))
 	t.Log(version)

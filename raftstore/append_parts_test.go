@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
@@ -43,9 +44,7 @@ func TestAppendInParts(t *testing.T) {
 }
 
 func TestFollowerCatchesUpOnLargeEntries(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	c := newCluster(t, 3)
 	leader := c.leader()

@@ -5,13 +5,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // One barrier follows a commit, and an idle cluster then appends no entries.
 func TestIdleClusterAppendsNothing(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	synctest.Test(t, func(t *testing.T) {
 		stores, stop := newMemoryCluster(t, func(cfg *Config) { cfg.WatchInterval = 24 * time.Hour })

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -114,9 +115,7 @@ func TestClockIsAheadOfTheMachine(t *testing.T) {
 // with many writers retrying across leader changes, each request takes effect exactly once, identically on every
 // node.
 func TestEveryRequestTakesEffectOnce(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	// Each election needs new TLS connections, which are slow under the race detector.
 	c := newCluster(t, 3, func(_ int, cfg *Config) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -100,9 +101,7 @@ func TestBigWriteIsStaged(t *testing.T) {
 
 // A large write survives the loss of the leader between its chunks.
 func TestBigWriteAcrossLeaders(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	c := newCluster(t, 3)
 	old := c.leader()

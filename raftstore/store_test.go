@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -96,9 +97,7 @@ func TestLeaderCutOffIsReplaced(t *testing.T) {
 // I-06: without a leader, a write fails promptly with the reason, and reads continue.
 func TestNoLeaderFailsFast(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	c := newCluster(t, 3)
 	c.nodes[0].write("a")

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -147,9 +148,7 @@ func TestKeyImportSkipsUnpublishedKeys(t *testing.T) {
 }
 
 func TestKeyImportTakesABackupNewerThanTheZonesRecords(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	from := newLoadedRig(t)
 	to := newLoadedRig(t)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -76,9 +77,7 @@ func TestSigningRetryStartsNoSecondRollover(t *testing.T) {
 }
 
 func TestSigningKeysMoveToAnotherCluster(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	from, to := newLoadedRig(t), newLoadedRig(t)
 	from.send("POST", dnssecPath+"/import", bindKeyImport).wantStatus(200)

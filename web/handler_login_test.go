@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -93,9 +94,7 @@ func TestSessionLifecycle(t *testing.T) {
 
 // TestSessionEnds checks each event that must end a session at once.
 func TestSessionEnds(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	for name, end := range map[string]func(t *testing.T, s *server, b *browser){
 		"idle": func(t *testing.T, s *server, b *browser) {
@@ -214,9 +213,7 @@ func TestCrossSiteRequestsAndCookieSecurity(t *testing.T) {
 // TestPasswordGuessingIsLimited checks that all failed logins get the same response and are soon rate-limited, and that
 // guesses from another address do not lock the user out (S-11).
 func TestPasswordGuessingIsLimited(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	s := newServerWithUser(t)
 	now := webtest.Start
@@ -269,9 +266,7 @@ func TestPasswordGuessingIsLimited(t *testing.T) {
 }
 
 func TestChangeOwnPassword(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	s := newServerWithUser(t)
 	b, elsewhere := newBrowser(t, s), newBrowser(t, s)

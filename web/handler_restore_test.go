@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	format "github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -86,9 +87,7 @@ func TestRestoreDryRun(t *testing.T) {
 
 // Credentials in a passphrase-protected backup need the passphrase, and any that are lost cause an error or a warning.
 func TestRestoreCredentials(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	r := newLoadedRig(t)
 	r.send("PUT", "/secrets/probe", `{"value":"old"}`).wantStatus(201)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -49,9 +50,7 @@ func zoneChange(zone string, serial int, more string) string {
 
 // An undo must leave the same content as a history without that revision.
 func TestUndoKeepsLaterRevisions(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	const dropService = `{"deleteObject":{"object":"service/www.example.com"}}`
 	const dropRecord = `{"editZone":{"zone":"example.com","updates":[{"op":"deleteName","name":"old.example.com"}]}}`

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/secrets"
@@ -47,9 +48,7 @@ func TestRestoreChecksPassphraseWithoutCredentials(t *testing.T) {
 }
 
 func TestRestoreWithRetiredPassphrase(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	r := newLoadedRig(t)
 	r.send("PUT", "/secrets/probe", `{"value":"old"}`).wantStatus(201)

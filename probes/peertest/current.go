@@ -7,7 +7,6 @@ import (
 )
 
 // CurrentEnv names the variable that lists, like PATH, directories with newer servers than the system's.
-// Setting it also enables the tests that are too slow for every run.
 const CurrentEnv = "MERIDIAN_CURRENT"
 
 // currentDirs returns the directories listed in the environment variable CurrentEnv.

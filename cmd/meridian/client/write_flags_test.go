@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -168,9 +169,7 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 // TestPrintedUndoRestoresState runs each write command and the undo command that it prints, and compares the state
 // before and after.
 func TestPrintedUndoRestoresState(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	node := loadedNode(t)

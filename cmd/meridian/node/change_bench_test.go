@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -32,9 +33,7 @@ import (
 // window. Each service steers to the nearest of three pools of its own, or of 50 shared pools. It asserts nothing.
 // `make bench` runs it, and MERIDIAN_BENCH_SERVICES sets the numbers of services ("1000 10000").
 func TestBenchChange(t *testing.T) {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench")
 
 	sizes := strings.Fields(os.Getenv("MERIDIAN_BENCH_SERVICES"))
 	if len(sizes) == 0 {

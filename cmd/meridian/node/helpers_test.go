@@ -8,6 +8,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
@@ -27,9 +28,7 @@ func TestMain(m *testing.M) {
 // skips the test.
 func startNode(t *testing.T, cfg Config) (*Node, func()) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts a node; run make test-all")
-	}
+	tier.NotQuick(t)
 
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)

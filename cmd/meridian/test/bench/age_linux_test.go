@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 const (
@@ -30,9 +31,10 @@ const (
 //
 // To save time, the days between samples send their writes in batches, unless MERIDIAN_BENCH_BATCH is 0.
 func TestAge(t *testing.T) {
+	tier.Measurement(t, "MERIDIAN_BENCH_DAYS", "bench-age")
 	days := benchSetting(t, "DAYS", 0)
 	if days < 1 {
-		t.Skip("set MERIDIAN_BENCH_DAYS=365, or run make bench-age")
+		t.Fatalf("MERIDIAN_BENCH_DAYS is %d, want at least 1", days)
 	}
 
 	began := time.Now()

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // enableHTTPS configures the nodes, before they start, with a self-signed certificate. It returns the certificate's
@@ -46,9 +47,7 @@ func enableHTTPS(c *harness.Cluster) (roots string, client *http.Client) {
 // TestBenchAPI measures the API over HTTPS on three nodes: single calls, a document of 100,000 services, and 1,000
 // event subscribers. It asserts nothing. `make bench` runs it.
 func TestBenchAPI(t *testing.T) {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench")
 	c := harness.NewCluster(t)
 	roots, client := enableHTTPS(c)
 	for i := range c.Nodes {

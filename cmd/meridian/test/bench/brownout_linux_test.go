@@ -17,6 +17,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -37,9 +38,7 @@ type brownoutSubject struct {
 // TestBenchBrownout counts the failed requests of clients while five nginx servers answer half of their requests with
 // 503 and a standby works. All products watch the same servers, and each has an unbound in front of it.
 func TestBenchBrownout(t *testing.T) {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench")
 	if os.Geteuid() != 0 {
 		t.Skip("PowerDNS probes only port 80, so this needs root")
 	}

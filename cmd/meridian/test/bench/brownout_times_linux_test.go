@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +15,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 const (
@@ -38,9 +38,7 @@ type brownoutTrial struct {
 
 // TestBenchBrownoutTimes measures how long three nodes take to stop returning a pool that fails a share of its requests.
 func TestBenchBrownoutTimes(t *testing.T) {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make brownouts")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "brownouts")
 
 	rows := []struct {
 		servers int

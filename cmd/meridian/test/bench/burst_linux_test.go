@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // TestBurst sends bursts to every route at once, to a node that crashes if it uses too much memory.
@@ -27,9 +28,7 @@ func TestBurst(t *testing.T) {
 // `make bench-burst` runs it. MERIDIAN_BENCH_SERVICES and MERIDIAN_BENCH_BINARY apply as for TestBenchEverything.
 // MERIDIAN_BENCH_ROUTES is a regular expression that selects the routes for the larger bursts.
 func TestBenchBurst(t *testing.T) {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench-burst")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench-burst")
 
 	b := startBurstTarget(t, benchSetting(t, "SERVICES", 10_000), 2<<30)
 	t.Logf("| at rest | %d MiB |", residentBytes(b.pid())>>20)

@@ -12,14 +12,13 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // TestBenchEdges measures three voters without edges, and then with each number of them in MERIDIAN_BENCH_EDGES. The last
 // cluster also loses a third of its edges, and later its voters. With MERIDIAN_BENCH_RUNS=0, all are only measured at rest.
 func TestBenchEdges(t *testing.T) {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench-edges")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench-edges")
 
 	sizes := edgeCounts(t)
 	runs := min(benchSetting(t, "RUNS", labServers-1), labServers-1)

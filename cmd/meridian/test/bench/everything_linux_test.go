@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -28,9 +29,7 @@ import (
 //	BINARY    another build of meridian to measure, such as an earlier release
 //	PROFILES  a directory for an archive of `meridian debug` from each operation
 func TestBenchEverything(t *testing.T) {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench-everything")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench-everything")
 
 	for size := range strings.FieldsSeq(cmp.Or(os.Getenv("MERIDIAN_BENCH_SERVICES"), "10 1000 10000")) {
 		t.Run(size, func(t *testing.T) {

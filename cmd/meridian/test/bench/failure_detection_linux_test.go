@@ -20,6 +20,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -56,9 +57,7 @@ const startProbes = 9
 // TestBenchDetection measures the time from a failure until the failed servers get no more clients. All products watch the same
 // servers, and the trials overlap, each on servers of its own.
 func TestBenchDetection(t *testing.T) {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench")
 	t.Setenv("no_proxy", "*") // PowerDNS probes with libcurl
 	var mu sync.Mutex
 	probes := map[string]int{} // by path

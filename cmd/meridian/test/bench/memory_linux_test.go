@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // A shape is one way in which a configuration can be large.
@@ -37,9 +37,7 @@ var shapes = []shape{
 // and a restart. The node crashes if it maps more memory than its limit. `make bench-memory` runs it.
 // MERIDIAN_BENCH_MEMORY sets the limit in MiB, and MERIDIAN_BENCH_NODES may be 3.
 func TestBenchMemory(t *testing.T) {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench-memory")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench-memory")
 
 	for _, s := range shapes {
 		t.Run(s.name, func(t *testing.T) {

@@ -3,12 +3,12 @@ package bench
 import (
 	"fmt"
 	"net/http"
-	"os"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -16,9 +16,7 @@ import (
 // TestBenchOutageDrills compares the recovery time that an outage drill reports with what DNS shows when the region's
 // server really hangs. Each monitor has a cluster of its own.
 func TestBenchOutageDrills(t *testing.T) {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench-drills")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench-drills")
 
 	const ttl = 5
 	for interval, settings := range map[time.Duration]string{

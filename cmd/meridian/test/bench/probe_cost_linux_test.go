@@ -16,6 +16,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // A probeLab is a network namespace in which nginx serves every loopback address from core 1. Probers run on core 0.
@@ -27,9 +28,7 @@ type probeLab struct {
 
 // newProbeLab makes a chain with the key types of Let's Encrypt's ECDSA chain, and starts nginx on ports 80 and 443.
 func newProbeLab(t *testing.T) *probeLab {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench")
 
 	l := &probeLab{t: t, ns: harness.NewNamespace(t, "probes"), dir: t.TempDir()}
 	l.ns.MustRun("sh", "-ec", `cd "$0"

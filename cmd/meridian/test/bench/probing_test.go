@@ -6,7 +6,6 @@ import (
 	"math"
 	"net"
 	"net/http"
-	"os"
 	"os/exec"
 	"regexp"
 	"strconv"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // probedEndpoints is the number of endpoints that one vantage probes every 5 s.
@@ -24,9 +24,7 @@ const probedEndpoints = 10_000
 // TestBenchProbing measures what it costs the leader to be the only vantage of 10,000 endpoints, and whether any cost
 // rises when all of them fail at once (A-04, A-05). It asserts nothing. `make bench` runs it.
 func TestBenchProbing(t *testing.T) {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench")
 	var failing atomic.Bool
 	var hits [1 << 12]atomic.Int64 // per 100 ms
 	began := time.Now()

@@ -15,6 +15,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 const scaleZone = "$ORIGIN example.com.\n$TTL 300\n@ SOA ns1 hostmaster 1 3600 600 86400 60\n@ NS ns1\nns1 A 192.0.2.1\n"
@@ -26,9 +27,7 @@ const heapReleaseDelay = 6 * time.Second
 type scaleNode struct{ *harness.Cluster }
 
 func startScaleNode(t *testing.T) scaleNode {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench")
 	c := harness.NewCluster(t)
 	c.Nodes = c.Nodes[:1]
 	c.Start(0)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // benchResults holds the measurements of one server for one kind of query.
@@ -33,9 +34,7 @@ type benchResults struct {
 //
 // MERIDIAN_BENCH_BEFORE lists other Meridian binaries to compare with.
 func TestBenchServers(t *testing.T) {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench")
 
 	kinds := append(slices.Clone(benchKinds), benchChanging)
 	if s := os.Getenv("MERIDIAN_BENCH_KINDS"); s != "" {

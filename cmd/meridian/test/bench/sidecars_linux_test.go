@@ -17,6 +17,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 const (
@@ -41,9 +42,7 @@ type sidecarTarget struct {
 }
 
 func startSidecarTarget(t *testing.T) *sidecarTarget {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench")
 
 	c := harness.NewCluster(t)
 	node, https := c.Nodes[0], harness.FreeAddr(t, "127.0.0.1")

@@ -16,15 +16,14 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // TestBenchSigned compares signed answers with those of Knot DNS from a zone signed beforehand, in one interleaved run.
 // For "steered", both get the same queries with DO and a client subnet, and Knot DNS answers with a static record.
 // MERIDIAN_BENCH_SIGNED lists the kinds of question.
 func TestBenchSigned(t *testing.T) {
-	if os.Getenv("MERIDIAN_BENCH") == "" {
-		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
-	}
+	tier.Measurement(t, "MERIDIAN_BENCH", "bench")
 
 	w := newWorkload(t)
 	kinds := strings.Split(cmp.Or(os.Getenv("MERIDIAN_BENCH_SIGNED"), "steered,static,nxdomain"), ",")

@@ -15,14 +15,13 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // TestSoak subjects three nodes to queries, changes and failovers for the time in MERIDIAN_SOAK, and checks that their
 // use of resources levels off. `make soak` runs it.
 func TestSoak(t *testing.T) {
-	if os.Getenv("MERIDIAN_SOAK") == "" {
-		t.Skip("set MERIDIAN_SOAK=1h, or run make soak")
-	}
+	tier.Measurement(t, "MERIDIAN_SOAK", "soak")
 	length, err := time.ParseDuration(os.Getenv("MERIDIAN_SOAK"))
 	if err != nil || length < time.Minute {
 		t.Fatalf("MERIDIAN_SOAK must be a duration of at least 1m, not %q", os.Getenv("MERIDIAN_SOAK"))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 const (
@@ -68,9 +69,10 @@ type cell struct{ remedy, failure, client string }
 // TestRealClients prints the table that leads docs/reference/performance.md, and fails if a client that follows
 // docs/start/prepare.md recovers too late.
 func TestRealClients(t *testing.T) {
+	tier.Measurement(t, "MERIDIAN_CLIENTS", "real-clients")
 	runs, _ := strconv.Atoi(os.Getenv("MERIDIAN_CLIENTS"))
 	if runs < 1 {
-		t.Skip("run make real-clients, or set MERIDIAN_CLIENTS to the number of runs")
+		t.Fatal("MERIDIAN_CLIENTS must be the number of runs")
 	}
 
 	for _, program := range []string{"nginx", "unbound", "nft", "curl"} {

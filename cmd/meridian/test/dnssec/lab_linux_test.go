@@ -49,15 +49,6 @@ type lab struct {
 	ds         map[string]string   // by zone: its DS records in com
 }
 
-// fullLab is set by `make e2e` and `make dnssec`. Otherwise only the short test runs, and without Knot Resolver.
-var fullLab = os.Getenv("MERIDIAN_E2E_RUNS") != ""
-
-func requireFullLab(t *testing.T) {
-	if !fullLab {
-		t.Skip("takes minutes; run make dnssec")
-	}
-}
-
 // newLab starts the hierarchy, the validators and three nodes without zones.
 func newLab(t *testing.T) *lab {
 	t.Helper()

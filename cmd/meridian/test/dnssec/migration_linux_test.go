@@ -11,6 +11,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -82,7 +83,7 @@ func forEachProvider(t *testing.T, algorithms [2]string, test func(*migration)) 
 
 // forEachOf is like forEachProvider, for other configurations of the two.
 func forEachOf(t *testing.T, providers []provider, algorithms [2]string, test func(*migration)) {
-	requireFullLab(t)
+	tier.Long(t, "waits for minutes until resolvers have forgotten old keys")
 	for _, tool := range []string{"knotd", "keymgr", "dnssec-keygen", "nsupdate"} {
 		peertest.Program(t, tool)
 	}

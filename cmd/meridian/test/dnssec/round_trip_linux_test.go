@@ -9,6 +9,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // withCombinedKeys returns the providers, each with one combined key, as Meridian and BIND have by default.
@@ -91,7 +92,7 @@ func TestE2ELabRollBeforeDelegation(t *testing.T) {
 // TestE2ELabSignBeforeDelegation signs a zone whose parent still delegates to an unsigned provider, and then to a dead
 // server.
 func TestE2ELabSignBeforeDelegation(t *testing.T) {
-	requireFullLab(t)
+	tier.Long(t, "waits for minutes until resolvers have forgotten old keys")
 	l := newLab(t)
 	const records = "www A " + movedWWW + "\n"
 	l.startNSD(labProvider, harness.ZoneText{Name: movedZone, Text: labApex(movedZone, 1, labTTL, labProvider) + records})

@@ -12,6 +12,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -45,7 +46,7 @@ const labValidity = 20 * time.Second
 
 // TestE2ELabLifeCycle takes zones through every rollover and back to unsigned, and kills the leader in each step.
 func TestE2ELabLifeCycle(t *testing.T) {
-	requireFullLab(t)
+	tier.Long(t, "waits for minutes until resolvers have forgotten old keys")
 	l := newLab(t)
 	l.hostZones()
 	a := l.watchValidators(labZones, labQuestions)
@@ -83,7 +84,7 @@ func TestE2ELabLifeCycle(t *testing.T) {
 
 // TestE2ELabStolenKey replaces both combined keys of a running rollover while validators watch.
 func TestE2ELabStolenKey(t *testing.T) {
-	requireFullLab(t)
+	tier.Long(t, "waits for minutes until resolvers have forgotten old keys")
 	l := newLab(t)
 	l.hostZones()
 	a := l.watchValidators(labZones, labQuestions)
@@ -135,7 +136,7 @@ func (l *lab) restartLeader() {
 
 // TestE2ELabOutages fails and drains regions, changes the denial, and leaves one restarted node to renew signatures alone.
 func TestE2ELabOutages(t *testing.T) {
-	requireFullLab(t)
+	tier.Long(t, "waits for minutes until resolvers have forgotten old keys")
 	l := newLab(t)
 	l.hostZones()
 	a := l.watchValidators(labZones, labQuestions)
@@ -179,7 +180,7 @@ func TestE2ELabOutages(t *testing.T) {
 
 // TestE2ELabCheckers runs the checking tools of registries and operators on each kind of denial.
 func TestE2ELabCheckers(t *testing.T) {
-	requireFullLab(t)
+	tier.Long(t, "waits for minutes until resolvers have forgotten old keys")
 	peertest.Program(t, "dnsviz")
 	peertest.Program(t, "zonemaster-cli")
 	l := newLab(t)

@@ -13,6 +13,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // labResolver is the validator that Meridian itself uses.
@@ -64,7 +65,7 @@ trust_anchors.add_file('LAB/root.key', true)
 
 func (l *lab) startValidators() {
 	for _, v := range validators {
-		if v.program == "kresd" && !fullLab {
+		if v.program == "kresd" && !tier.IsLong() {
 			continue
 		}
 		l.validators = append(l.validators, v)

@@ -1,12 +1,12 @@
 package docs
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -29,8 +29,8 @@ func (in *internet) getCertificates(ns1 *machine) {
 	in.publish(records)
 	ns1.follow("meridian zone delegation _acme-challenge.www.example.com # shows: is correct")
 
-	if os.Getenv("MERIDIAN_CERTIFICATES") == "" {
-		in.t.Log("skipped certbot and lego; run make certificates")
+	if !tier.IsLong() {
+		in.t.Log("certbot and lego are left to the long tier")
 		return
 	}
 

@@ -22,6 +22,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -94,12 +95,14 @@ func inRecipeNetwork(t *testing.T, page string, programs []string, test func(*re
 		t.Fatal(err)
 	}
 
-	cmd := network.Command(os.Args[0], "-test.v", "-test.timeout=15m", "-test.run=^"+t.Name()+"$")
+	cmd := network.Command(os.Args[0], "-test.v", "-test.fullpath", "-test.timeout=15m", "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(os.Environ(), recipeEnv+"="+binary)
 	out, err := cmd.CombinedOutput()
 	switch {
 	case err != nil:
-		t.Fatalf("running the recipe in its own network: %v\n%s", err, out)
+		// The child's own messages say why it failed, and so whether it may be repeated.
+		t.Logf("running the recipe in its own network: %v\n%s", err, out)
+		t.FailNow()
 	case !strings.Contains(string(out), "--- PASS: "+t.Name()):
 		t.Skipf("%s", out)
 	}
@@ -367,6 +370,7 @@ func TestRecipeYugabyte(t *testing.T) {
 }
 
 func TestRecipeCockroach(t *testing.T) {
+	tier.Long(t, "needs a large server that Debian lacks")
 	cockroach := peertest.CurrentProgram(t, "cockroach")
 	runRecipe(t, "distributed-sql.md", nil, func(r *recipe) {
 		hosts := documentationAddr.FindAllString(r.text, len(sqlEndpoints))
@@ -417,15 +421,8 @@ func TestRecipeCircuitBreaker(t *testing.T) {
 	})
 }
 
-// skipUnlessCurrent leaves a slow test to `make current` and `make recipes`.
-func skipUnlessCurrent(t *testing.T) {
-	if os.Getenv(peertest.CurrentEnv) == "" && os.Getenv(oceansEnv) == "" {
-		t.Skip("run make current")
-	}
-}
-
 func TestRecipeHAProxy(t *testing.T) {
-	skipUnlessCurrent(t)
+	tier.Long(t, "sets up a replicated database, and fails it over")
 	runRecipe(t, "poolers.md", []string{"initdb", "haproxy"}, func(r *recipe) {
 		r.startPostgres("127.0.0.2", 5432)
 		client := *r.startPostgres("127.0.0.3", 5432)
@@ -453,7 +450,7 @@ func TestRecipeHAProxy(t *testing.T) {
 }
 
 func TestRecipePatroni(t *testing.T) {
-	skipUnlessCurrent(t)
+	tier.Long(t, "sets up a replicated database, and fails it over")
 	runRecipe(t, "patroni.md", []string{"initdb", "patroni", "etcd"}, func(r *recipe) {
 		hosts := []string{"192.0.2.21", "198.51.100.21", "203.0.113.21"}
 		cluster := peertest.StartPatroniAt(t, hosts, 5432, 8008, false)
@@ -478,7 +475,7 @@ func TestRecipePatroni(t *testing.T) {
 }
 
 func TestRecipeSessions(t *testing.T) {
-	skipUnlessCurrent(t)
+	tier.Long(t, "sets up a replicated database, and fails it over")
 	runRecipe(t, "sessions.md", []string{"redis-server", "redis-sentinel"}, func(r *recipe) {
 		group := peertest.StartRedisAt(t, "sessions", []string{"192.0.2.41", "198.51.100.41", "203.0.113.41"}, 6379, 26379)
 		r.serveHealth("192.0.2.11:8080")
@@ -502,6 +499,7 @@ func TestRecipeSessions(t *testing.T) {
 }
 
 func TestRecipeObjectStores(t *testing.T) {
+	tier.Long(t, "needs a large server that Debian lacks")
 	minio := peertest.CurrentProgram(t, "minio")
 	runRecipe(t, "object-stores.md", nil, func(r *recipe) {
 		const us, eu = "192.0.2.91", "198.51.100.91"

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -17,7 +18,7 @@ import (
 const ledgerPrimary, ledgerReplica = "192.0.2.31", "198.51.100.31"
 
 func TestRecipeMariaDB(t *testing.T) {
-	skipUnlessCurrent(t)
+	tier.Long(t, "sets up a replicated database, and fails it over")
 	runRecipe(t, "read-replicas.md", []string{"mariadbd"}, func(r *recipe) {
 		group := peertest.StartMariaDBAt(t, []string{ledgerPrimary, ledgerReplica}, 3306)
 		r.followMySQLRoles(r.quote("add `(tls: .*?)`"), group[0].Kill, func(sql string) { group[1].Query(t, sql) })
@@ -25,6 +26,7 @@ func TestRecipeMariaDB(t *testing.T) {
 }
 
 func TestRecipeMySQL(t *testing.T) {
+	tier.Long(t, "needs a large server that Debian lacks")
 	peertest.CurrentProgram(t, "mysqld")
 	runRecipe(t, "read-replicas.md", nil, func(r *recipe) {
 		onPrimary, killPrimary := r.startMySQL(1, ledgerPrimary)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // oceansEnv makes the recipes run across oceans. It holds the time for which each must stay healthy before its failure.
@@ -44,8 +45,9 @@ type oceans struct {
 	brokenAt time.Time // zero once the answers have followed
 }
 
-// skipUnlessOceans leaves a test to `make recipes`.
+// skipUnlessOceans leaves a test to `make recipes`, which is part of the long tier.
 func skipUnlessOceans(t *testing.T) {
+	tier.Long(t, "needs nodes on three continents, which must stay healthy for minutes")
 	if os.Getenv(oceansEnv) == "" {
 		t.Skip("run make recipes")
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // toLoopback maps the documentation networks (RFC 5737) to loopback addresses, so that the test probes nothing outside
@@ -67,7 +68,7 @@ func startExample(t *testing.T, dir, readme string) (env []string) {
 
 // TestExampleThreeNodes follows the example's README in a copy of its directory. Only the endpoints' addresses differ.
 func TestExampleThreeNodes(t *testing.T) {
-	harness.SkipInQuickSuite(t)
+	tier.NotQuick(t)
 	t.Parallel()
 	dir := t.TempDir()
 	for _, name := range []string{"ns1.yaml", "ns2.yaml", "ns3.yaml", "example.com.zone"} { // leaves out any data directory from a manual run

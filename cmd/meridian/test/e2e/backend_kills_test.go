@@ -16,7 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// repeatCount returns n in `make e2e`, and 3 in `make test-all`.
+// repeatCount returns n in `make e2e`, and 3 otherwise.
 func repeatCount(n int) int {
 	if harness.E2ERuns() > 1 {
 		return n

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -30,7 +31,7 @@ func TestE2ERoles(t *testing.T) {
 		"mariadb": func(t *testing.T) { testMariaDBRoles(t, c) },
 		"redis":   func(t *testing.T) { testRedisRoles(t, c) },
 	}
-	if harness.E2ERuns() > 1 { // TestE2EHandover also covers Patroni
+	if tier.IsLong() {
 		kinds["patroni"] = func(t *testing.T) { testPatroniRoles(t, c) }
 	}
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -81,7 +82,7 @@ func TestE2EDrill(t *testing.T) {
 	hook := startDrillHook(t)
 
 	cases, times := drillCases, min(harness.E2ERuns(), 10)
-	if times == 1 {
+	if !tier.IsLong() {
 		cases = slices.DeleteFunc(slices.Clone(cases), func(k drillCase) bool { return !slices.Contains(shortDrillCases, k.name) })
 	}
 

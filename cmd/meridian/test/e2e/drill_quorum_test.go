@@ -8,14 +8,13 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // TestE2EDrillWithoutQuorum kills two of three nodes, including the leader, while a drill holds. The survivor ends the
 // drill's effects by its own clock. Once the others are back, the run is expired and has a report.
 func TestE2EDrillWithoutQuorum(t *testing.T) {
-	if harness.E2ERuns() == 1 {
-		t.Skip("part of make e2e: it waits for the hard end of a drill, a minute at the least")
-	}
+	tier.Long(t, "waits for the hard end of a drill, a minute at the least")
 
 	t.Parallel()
 	c := harness.NewCluster(t)

@@ -15,6 +15,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // sourceEndpoint is a record that Kubernetes wants, as ExternalDNS's connector source reads it.
@@ -86,6 +87,7 @@ func startWebhook(t *testing.T, c *harness.Cluster, token string) []string {
 }
 
 func TestE2EExternalDNS(t *testing.T) {
+	tier.Long(t, "ExternalDNS takes minutes to build")
 	if _, err := exec.LookPath("external-dns"); err != nil {
 		t.Skip("external-dns is not installed: make bin/tools/external-dns")
 	}

@@ -13,14 +13,13 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // TestE2EFast measures how long a killed backend stays in the answers, for Meridian with fast monitors, and for gdnsd
 // and PowerDNS at their fastest where they are installed.
 func TestE2EFast(t *testing.T) {
-	if harness.E2ERuns() == 1 {
-		t.Skip("part of make e2e: a timeout of 150 ms wants a machine that does nothing else")
-	}
+	tier.Long(t, "a timeout of 150 ms needs a machine that does nothing else")
 	c := harness.NewCluster(t)
 	list, port := startBackends(t, numberedNames("k", repeatCount(100)))
 	startWithBackends(c, list, port, "interval: 200ms, timeout: 150ms, fall: 2, rise: 2")

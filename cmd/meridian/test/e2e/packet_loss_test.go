@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // dropPackets drops a random 5% of the packets to and from the backends until the test ends.
@@ -49,18 +50,16 @@ func dropPackets(t *testing.T, list []*killableBackend, port string) {
 	})
 }
 
-// No endpoint out of ten fails over in 30 minutes (or MERIDIAN_E2E_LOSS) with 5% packet loss in both directions. `make
-// test` skips this, because other tests could delay probes by competing for the CPU.
+// No endpoint out of ten fails over with 5% packet loss in both directions. The test watches for three minutes, for 30 in
+// `make e2e`, or for the time in MERIDIAN_E2E_LOSS.
 func TestE2ELoss(t *testing.T) {
-	if harness.E2ERuns() == 1 {
-		t.Skip("part of make e2e")
-	}
+	tier.Long(t, "watches for false failovers for minutes")
 
 	t.Parallel()
 	c := harness.NewCluster(t)
 	list, port := startBackends(t, numberedNames("k", 10))
 	startWithBackends(c, list, port, harness.FastMonitor)
-	last := 30 * time.Minute
+	last := time.Duration(repeatCount(30)) * time.Minute
 	if d, err := time.ParseDuration(os.Getenv("MERIDIAN_E2E_LOSS")); err == nil {
 		last = d
 	}

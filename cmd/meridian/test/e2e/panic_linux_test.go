@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // panicking lists, by file, the functions that buildWithPanics breaks. Only the change of one test reaches each.
@@ -25,7 +26,7 @@ var panicking = map[string]string{
 // buildWithPanics builds the program with a panic at the start of each function in panicking, and returns its path.
 // Every test gets the same panics, so that only the first has to compile.
 func buildWithPanics(t *testing.T) string {
-	harness.SkipInQuickSuite(t)
+	tier.Long(t, "compiles the program again, with panics")
 	if os.Getenv("MERIDIAN_TEST_BINARY") != "" {
 		t.Skip("this test builds its own program, so it says nothing about MERIDIAN_TEST_BINARY")
 	}

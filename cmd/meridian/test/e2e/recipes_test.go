@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -72,7 +73,7 @@ func TestE2ERecipes(t *testing.T) {
 
 	// Recipes that refuse drains come last.
 	recipes := []func(t *testing.T) []runningRecipe{env.startDistributedSQL, env.startObjectStores, env.startCircuitBreaker, func(t *testing.T) []runningRecipe { return env.startTwoClouds(t, external) }, env.startRings}
-	if harness.E2ERuns() > 1 {
+	if tier.IsLong() {
 		recipes = append(recipes, env.startPatroniRecipes, env.startSessions, func(t *testing.T) []runningRecipe { return env.startPostgresRecipes(t, external) })
 	}
 

@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
 	"slices"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -30,7 +30,7 @@ func TestRekey(t *testing.T) {
 
 	run("plain", (*rekeyLab).holdUntilClientsMove, rekeySteps[0])
 	run("leader killed in every step", (*rekeyLab).killLeader, rekeySteps...)
-	if os.Getenv("MERIDIAN_REKEY") == "" { // make rekey-test sets it
+	if !tier.IsLong() {
 		return
 	}
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -61,7 +62,7 @@ func (h *setupHost) serve() (stop func()) {
 }
 
 func TestInitAndJoin(t *testing.T) {
-	harness.SkipInQuickSuite(t)
+	tier.NotQuick(t)
 	t.Parallel()
 	ns1, ns2, other := newSetupHost(t, "ns1"), newSetupHost(t, "ns2"), newSetupHost(t, "other")
 	token := ns1.dir + "/token"

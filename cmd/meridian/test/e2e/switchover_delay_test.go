@@ -14,14 +14,16 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
 // TestRolesFollowed has Patroni switch over repeatedly, and measures how long the answers take to follow.
 func TestRolesFollowed(t *testing.T) {
+	tier.Measurement(t, "MERIDIAN_ROLES", "roles")
 	times, err := strconv.Atoi(os.Getenv("MERIDIAN_ROLES"))
 	if err != nil {
-		t.Skip("it takes some minutes: run make roles")
+		t.Fatalf("MERIDIAN_ROLES is not a number: %v", err)
 	}
 
 	c := harness.NewCluster(t)

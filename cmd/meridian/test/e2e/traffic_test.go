@@ -22,6 +22,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 const trafficTTL = 15 * time.Second
@@ -88,9 +89,7 @@ type trafficLab struct {
 // within two TTLs once the sidecar closes them, or a minute later for its query. nginx is measured by its log, and HAProxy by
 // Prometheus and then by its log too. In the last round the log or the exporter is silent.
 func TestTrafficLeaves(t *testing.T) {
-	if os.Getenv("MERIDIAN_TRAFFIC") == "" {
-		t.Skip("run make traffic")
-	}
+	tier.Long(t, "waits for minutes while clients stay on a drained server")
 	for _, server := range []string{"nginx", "haproxy"} {
 		t.Run(server, func(t *testing.T) {
 			t.Parallel()

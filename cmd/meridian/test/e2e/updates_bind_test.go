@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"os"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -27,9 +27,7 @@ ns 60 A 192.0.2.53
 
 // TestE2EUpdatesLikeBIND is the comparison of TestUpdates with more updates and a new seed.
 func TestE2EUpdatesLikeBIND(t *testing.T) {
-	if os.Getenv("MERIDIAN_E2E_RUNS") == "" {
-		t.Skip("make e2e runs this")
-	}
+	tier.Long(t, "compares many random updates with BIND")
 	c := harness.NewCluster(t)
 	c.StartAndConfigure(harness.SteadyMonitor, 30)
 	compareUpdates(t, c, rand.Uint64(), 5000)

@@ -15,6 +15,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // anycastRoutes maps the addresses in deploy/anycast/anycast.env to the routes that the router must learn.
@@ -149,9 +150,7 @@ func (s *anycastSite) keeps(what string, holds func() error) {
 
 // TestAnycast runs the files in deploy/anycast as they are, and judges them by a router's routes and queries.
 func TestAnycast(t *testing.T) {
-	if os.Getenv("MERIDIAN_ANYCAST") == "" {
-		t.Skip("run make anycast")
-	}
+	tier.Long(t, "waits for a real router after each of many faults")
 	s, c := newAnycastSite(t), harness.NewCluster(t)
 	c.Nodes = c.Nodes[:2]
 	c.Client = &http.Client{Transport: &http.Transport{DialContext: s.machine.DialContext}}

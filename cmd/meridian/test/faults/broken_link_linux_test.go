@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // breakLink drops all packets from node a to node b, and the other way too if both is set. It mends all other links.
@@ -34,7 +35,7 @@ func (o *oceanCluster) drainEverywhere(i, region int) time.Duration {
 
 // A drain reaches the node whose link to the leader is broken.
 func TestOceansBrokenLinkShort(t *testing.T) {
-	harness.SkipInQuickSuite(t)
+	tier.NotQuick(t)
 	o := newOceanCluster(t, "", 1, "interval: 1s, timeout: 900ms, confirm: 250ms")
 	o.moveLead(0)
 	o.breakLink(0, 2, false)

@@ -16,6 +16,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // faultCluster is a cluster whose nodes each have a network namespace, so that machines can die, lose their disks and
@@ -32,13 +33,11 @@ type network interface {
 	SetCable(name string, connected bool)
 }
 
-// newEmptyFaultCluster returns a network with a client machine and no nodes. It skips the test outside `make faults`.
+// newEmptyFaultCluster returns a network with a client machine and no nodes. It leaves the test to the long tier.
 // If MERIDIAN_FAULTS is "oceans", the nodes are far apart and lose packets.
 func newEmptyFaultCluster(t *testing.T) *faultCluster {
 	t.Helper()
-	if os.Getenv("MERIDIAN_FAULTS") == "" {
-		t.Skip("make faults runs it")
-	}
+	tier.Long(t, "each fault needs a network of its own, and up to minutes")
 	if os.Getenv("MERIDIAN_FAULTS") != "oceans" {
 		return newFaultClusterOn(t, harness.NewLAN(t))
 	}

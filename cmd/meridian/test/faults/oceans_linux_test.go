@@ -16,6 +16,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // regionOf returns the region of the host with the given name. Nodes take the three regions in turn, and other hosts
@@ -252,7 +253,7 @@ const quickMonitor = "interval: 5s, timeout: 1500ms, confirm: 250ms"
 // The lead moves on request. When the leader's region then vanishes, leaving only the longest link, a drain issued at
 // that moment is applied once, and the region leaves the answers.
 func TestOceansShort(t *testing.T) {
-	harness.SkipInQuickSuite(t)
+	tier.NotQuick(t)
 	o := newOceanCluster(t, "", 1, "interval: 1s, timeout: 900ms, confirm: 250ms")
 	o.moveLead(1)
 
@@ -264,7 +265,7 @@ func TestOceansShort(t *testing.T) {
 
 // A node that has just lost its link to the leader sends a drain through the third node.
 func TestFaultDrainIsRelayed(t *testing.T) {
-	requireEnv(t, "MERIDIAN_FAULTS", "make faults")
+	tier.Long(t, "each fault needs a network of its own, and up to minutes")
 	o := newOceanCluster(t, "", 1, quickMonitor)
 	o.breakLink(0, 2, true)
 
@@ -289,7 +290,7 @@ func TestFaultDrainIsRelayed(t *testing.T) {
 // A node that was paused during a drain stops giving the old answer as soon as a peer has replied. The others serve
 // throughout.
 func TestFaultNodeWakes(t *testing.T) {
-	requireEnv(t, "MERIDIAN_FAULTS", "make faults")
+	tier.Long(t, "each fault needs a network of its own, and up to minutes")
 	o := newOceanCluster(t, "", 1, quickMonitor)
 	o.Must(o.Nodes[2].Cmd.Process.Signal(syscall.SIGSTOP))
 	o.keepServing(30*time.Second, 2, true, 0, 1) // the leader's connections time out meanwhile
@@ -312,16 +313,9 @@ func TestFaultNodeWakes(t *testing.T) {
 	t.Logf("after waking, the last old answer came at %v, and the first current one at %v", old.Round(time.Millisecond), current.Round(time.Millisecond))
 }
 
-// requireEnv skips the test unless an environment variable is set, as by the given command.
-func requireEnv(t *testing.T, name, command string) {
-	if os.Getenv(name) == "" {
-		t.Skip(command + " runs it")
-	}
-}
-
 // oceanRuns returns how often to repeat a measurement.
 func oceanRuns(t *testing.T) (runs int) {
-	requireEnv(t, "MERIDIAN_OCEANS", "make oceans")
+	tier.Measurement(t, "MERIDIAN_OCEANS", "oceans")
 	if _, err := fmt.Sscan(os.Getenv("MERIDIAN_OCEANS"), &runs); err != nil {
 		t.Fatalf("MERIDIAN_OCEANS is not a number: %v", err)
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // upgradeCommands returns the upgrade commands in docs/operate/upgrade.md: for a node that can reload, for one that must
@@ -100,9 +101,7 @@ func (f *faultCluster) runDocumented(i int, commands []string) {
 // are not being upgraded lose no query, no name is denied, and a node can be downgraded until the last step. Each step
 // is followed by accepted and rejected writes, which must leave equal state hashes and an audit log that verifies.
 func TestFaultRollingUpgrade(t *testing.T) {
-	if os.Getenv("MERIDIAN_FAULTS") == "" {
-		t.Skip("make faults runs it")
-	}
+	tier.Long(t, "builds and runs every earlier release")
 	forEachRelease(t, testRollingUpgrade)
 }
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // FirstColumn returns the code spans in the first column of a section's table, sorted and without duplicates.
@@ -23,4 +25,12 @@ func FirstColumn(t *testing.T, page, heading string) (names []string) {
 
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// SkipInQuickSuite skips the test in `make test`, which passes -short.
+//
+// Deprecated: Use [tier.NotQuick].
+func SkipInQuickSuite(t *testing.T) {
+	t.Helper()
+	tier.NotQuick(t)
 }

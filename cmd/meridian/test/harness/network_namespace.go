@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // Namespace is a Linux network namespace that is deleted when the test ends. Its name contains the process ID and a
@@ -27,7 +29,7 @@ var namespaceCount atomic.Int32
 // NewNamespace creates a namespace with addrs on its loopback interface. It skips the test if that is not permitted.
 func NewNamespace(t *testing.T, name string, addrs ...string) *Namespace {
 	t.Helper()
-	SkipInQuickSuite(t)
+	tier.NotQuick(t)
 	if os.Geteuid() != 0 {
 		t.Skip("network namespaces need root")
 	}

@@ -8,21 +8,15 @@ import (
 	"syscall"
 	"testing"
 	"time"
-)
 
-// SkipInQuickSuite skips the test in `make test`, which passes -short.
-func SkipInQuickSuite(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("not in the quick suite; run make test-all")
-	}
-}
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
+)
 
 // RequireProgram returns the path of a program. It skips the test in the quick suite, or if the program is not
 // installed.
 func RequireProgram(t *testing.T, name string) string {
 	t.Helper()
-	SkipInQuickSuite(t)
+	tier.NotQuick(t)
 
 	file, ok := FindProgram(name)
 	if !ok {

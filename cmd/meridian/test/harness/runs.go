@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// E2ERuns returns how often to repeat each scenario: once in `make test-all`, 30 times in `make e2e`.
+// E2ERuns returns how often to repeat each scenario: once in either tier, and 30 times in `make e2e`.
 func E2ERuns() int {
 	if n, err := strconv.Atoi(os.Getenv("MERIDIAN_E2E_RUNS")); err == nil && n > 0 {
 		return n

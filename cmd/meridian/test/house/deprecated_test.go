@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // No program reaches anything in a deprecated*.go, and some program reaches every function in a legacy*.go.
@@ -14,9 +16,7 @@ import (
 // deadcode does not follow types, constants and variables, and counts every exported method as live if its type can
 // reach reflection. The test therefore hides the deprecated files from it, so that any use of their names is an error.
 func TestHouseDeprecatedAndLegacy(t *testing.T) {
-	if testing.Short() {
-		t.Skip("analyzes every program with its libraries")
-	}
+	tier.NotQuick(t)
 
 	const format = `{{range .Funcs}}{{.Position.File}} {{.Name}}{{"\n"}}{{end}}`
 	var stderr strings.Builder

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 func TestMain(m *testing.M) { harness.Main(m) }
@@ -16,12 +17,10 @@ func TestMain(m *testing.M) { harness.Main(m) }
 // patience bounds every wait.
 const patience = 5 * time.Minute
 
-// require skips the test outside `make kubernetes`, or if an API server or one of the programs cannot be run.
+// require leaves the test to the long tier, and skips it if an API server or one of the programs cannot be run.
 func require(t *testing.T, programs ...string) {
 	t.Helper()
-	if os.Getenv("MERIDIAN_KUBERNETES") == "" {
-		t.Skip("run by make kubernetes")
-	}
+	tier.Long(t, "needs a real API server, and versions of ExternalDNS that take minutes to build")
 	for _, name := range append(programs, "etcd", "kube-apiserver") {
 		if _, err := exec.LookPath(name); err != nil {
 			t.Skipf("%s is not installed (see docs/contributing.md)", name)

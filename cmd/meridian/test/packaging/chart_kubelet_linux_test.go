@@ -20,6 +20,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 const chartDir = "deploy/helm/meridian"
@@ -140,7 +141,7 @@ type pod struct {
 
 // newKubelet gives its pods addresses in 127.subnet.0.0/16.
 func newKubelet(t *testing.T, subnet int) *kubelet {
-	harness.SkipInQuickSuite(t)
+	tier.NotQuick(t)
 	if out, err := exec.Command("unshare", "-rm", "mount", "--bind", os.DevNull, "/etc/hosts").CombinedOutput(); err != nil {
 		t.Skipf("no mount namespace can be made: %v: %s", err, out)
 	}

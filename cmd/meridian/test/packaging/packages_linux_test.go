@@ -15,6 +15,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // buildPackages leaves two releases in $DIR/1.0.0 and $DIR/1.0.1.
@@ -38,13 +39,11 @@ dpkg-deb -Znone --build ../old ../old.deb
 
 // TestPackages needs a Debian mirror. To save time, set MERIDIAN_DEBIAN_ROOT to a tree made by the same debootstrap command.
 func TestPackages(t *testing.T) {
-	if os.Getenv("MERIDIAN_PACKAGES") == "" {
-		t.Skip("make packages-test runs it")
-	}
+	tier.Long(t, "builds the packages, and installs and boots Debian")
 
 	for _, tool := range []string{"debootstrap", "systemd-nspawn", "rpm", "skopeo", "umoci"} {
 		if _, err := exec.LookPath(tool); err != nil || os.Geteuid() != 0 {
-			t.Fatal("this test needs root, and: apt-get install debootstrap systemd-container rpm skopeo umoci")
+			t.Skip("this test needs root, and: apt-get install debootstrap systemd-container rpm skopeo umoci")
 		}
 	}
 

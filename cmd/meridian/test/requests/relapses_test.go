@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"hash/fnv"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/steer"
@@ -160,9 +160,7 @@ func (w *world) crashAll(perRequest bool, until int) {
 
 // Level 16 spreads no clients.
 func TestSpreadDoesNoHarm(t *testing.T) {
-	if os.Getenv("MERIDIAN_WORLDS") == "" {
-		t.Skip("few worlds would say too little; run make harm")
-	}
+	tier.Measurement(t, "MERIDIAN_WORLDS", "harm") // few worlds would say too little
 
 	n := worldsPerKind()
 	for at, k := range slices.Concat(kinds, relapseKinds) {

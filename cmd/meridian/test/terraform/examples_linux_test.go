@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 	"github.com/meridian-gtm/meridian/policy/document"
 )
@@ -49,7 +50,7 @@ func TestDocsExamples(t *testing.T) {
 		t.Fatalf("only %d examples were found; is the search broken?", len(examples))
 	}
 	for _, e := range examples {
-		if !long && !slices.Contains([]string{"object-stores.md", "concepts.md"}, filepath.Base(e.page)) {
+		if !tier.IsLong() && !slices.Contains([]string{"object-stores.md", "concepts.md"}, filepath.Base(e.page)) {
 			continue
 		}
 

@@ -11,12 +11,14 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 func TestApplySurvivesLeaderDeath(t *testing.T) {
 	t.Parallel()
 	each := 15
-	if long {
+	if tier.IsLong() {
 		each = 333
 	}
 	c := startCluster(t, 3, nil)

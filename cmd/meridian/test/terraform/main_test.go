@@ -20,9 +20,6 @@ import (
 
 func TestMain(m *testing.M) { harness.Main(m) }
 
-// long is set by `make terraform`.
-var long = os.Getenv("MERIDIAN_TERRAFORM") != ""
-
 // program is the command under test: tofu, unless `make terraform TF=terraform` asks for the other.
 var program = cmp.Or(os.Getenv("MERIDIAN_TF"), "tofu")
 

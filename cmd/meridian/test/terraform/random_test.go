@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // slot is one resource of a random configuration.
@@ -43,7 +45,7 @@ func TestRandomEdits(t *testing.T) {
 	t.Parallel()
 	const seed = 1
 	rounds := 36
-	if long {
+	if tier.IsLong() {
 		rounds = 120
 	}
 

@@ -12,6 +12,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // These tests check the guarantee of a TTL window on five nodes behind three kinds of resolver. After the window, no
@@ -172,9 +173,7 @@ var departureKinds = []departureKind{
 }
 
 func TestE2EWindowBehindResolvers(t *testing.T) {
-	if harness.E2ERuns() == 1 {
-		t.Skip("part of make e2e: its times want a machine that does little else")
-	}
+	tier.Long(t, "its times need a machine that does little else")
 
 	w := newWindowEnv(t)
 	for _, k := range departureKinds {
