@@ -12,7 +12,13 @@ permissions:
 concurrency: release-${{ github.ref }}
 
 jobs:
+  tests:
+    permissions:
+      contents: read
+    uses: ./.github/workflows/all.yml
+
   release:
+    needs: tests
     runs-on: ubuntu-latest
     timeout-minutes: 60
     env:

@@ -25,20 +25,53 @@ func bash(t *testing.T, script string, args ...string) *exec.Cmd {
 	return exec.Command("bash", append([]string{filepath.Join(harness.Root, script)}, args...)...)
 }
 
-func TestWorkflowRunsEveryGroup(t *testing.T) {
+// firstMatches returns what the first group of pattern matches in each of its matches in text.
+func firstMatches(pattern, text string) []string {
+	var list []string
+	for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
+		list = append(list, match[1])
+	}
+	return list
+}
+
+func TestWorkflowsRunEveryGroup(t *testing.T) {
 	help, err := bash(t, ".ci/run", "--help").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	var groups []string
-	for _, line := range regexp.MustCompile(`(?m)^  (\S+)`).FindAllStringSubmatch(string(help), -1) {
-		groups = append(groups, line[1])
+	const group = `(?m)^  (\S+)`
+	gate, long, _ := strings.Cut(string(help), "\nThe long tier")
+	for file, want := range map[string][]string{
+		"ci.yml":  firstMatches(group, gate),
+		"all.yml": append([]string{"lint"}, firstMatches(group, long)...),
+	} {
+		lists := firstMatches(`groups: [^\[]*\[([^\]]+)\]`, harness.ReadRepoFile(t, ".github/workflows/"+file))
+		if got := firstMatches(`"([a-z0-9-]+)"`, strings.Join(lists, " ")); !slices.Equal(got, want) {
+			t.Errorf("%s runs the groups %q, want %q", file, got, want)
+		}
 	}
 
-	want := "group: [" + strings.Join(groups, ", ") + "]"
-	if !strings.Contains(harness.ReadRepoFile(t, ".github/workflows/ci.yml"), want) {
-		t.Errorf("the matrix in ci.yml does not have %q", want)
+	cases := firstMatches(`(?m)^\t([a-z0-9-]+)\) .*steps `, harness.ReadRepoFile(t, ".ci/run"))
+	if want := firstMatches(group, string(help)); !slices.Equal(cases, want) {
+		t.Errorf(".ci/run has steps for the groups %q, want %q", cases, want)
+	}
+}
+
+// The gate repeats in full only the packages that the Makefile finds shortened, by the names of these helpers. Another
+// helper that skips in the quick suite would take its callers out of the gate.
+func TestOnlyKnownHelpersShortenTests(t *testing.T) {
+	known := []string{"cmd/meridian/test/tier", "cmd/meridian/test/harness", "probes/peertest"}
+	shortens := regexp.MustCompile(`testing\.Short|meridian/test/(tier|harness)"|probes/peertest"`)
+
+	for _, p := range listPackages(t) {
+		if slices.Contains(known, p.path()) {
+			continue
+		}
+
+		for file, match := range grepSource(t, p.Dir, shortens) {
+			t.Errorf("%s uses %s; add its package to SHORTENED in the Makefile, and to this test", file, match)
+		}
 	}
 }
 
@@ -53,11 +86,12 @@ func TestMakefileNamesExistingTests(t *testing.T) {
 	for _, flag := range regexp.MustCompile(`-run '?([^'"\s$][^'"\s]*)`).FindAllStringSubmatch(makefile, -1) {
 		patterns = append(patterns, strings.Split(flag[1], "|")...)
 	}
-	for _, list := range regexp.MustCompile(`(?m)^SLOW_\w*TESTS \+?= (.*)`).FindAllStringSubmatch(makefile, -1) {
-		patterns = append(patterns, strings.Fields(list[1])...)
+	for _, list := range firstMatches(`(?m)^UPGRADES = '(.*)'`, makefile) {
+		patterns = append(patterns, strings.Split(list, "|")...)
 	}
 
 	for _, pattern := range patterns {
+		pattern, _, _ = strings.Cut(pattern, "/")
 		if pattern != "^$" && !regexp.MustCompile("(?m)"+pattern).MatchString(tests) {
 			t.Errorf("the Makefile names %s, but no test matches it", pattern)
 		}
