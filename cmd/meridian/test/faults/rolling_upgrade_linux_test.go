@@ -152,8 +152,10 @@ func testRollingUpgrade(t *testing.T, old string) {
 		f.install(1, old)
 		f.runDocumented(1, []string{"systemctl restart meridian"})
 	})
-	if out, err := f.RunCLI(0, "cluster", "upgrade", "--yes"); err == nil || !strings.Contains(out, f.Nodes[1].Name) {
-		t.Errorf("an upgrade with an earlier version in the cluster: %v\n%s", err, out)
+	if !hasLatestLevel(old) {
+		if out, err := f.RunCLI(0, "cluster", "upgrade", "--yes"); err == nil || !strings.Contains(out, f.Nodes[1].Name) {
+			t.Errorf("an upgrade with an earlier version in the cluster: %v\n%s", err, out)
+		}
 	}
 	step("upgraded again", 1, func() { f.runDocumented(1, restart) })
 
