@@ -2,5 +2,5 @@
 
 package node
 
-// The race detector makes a schedule ten times slower. `make test-long` and `make sim-clients` run more without it.
+// The race detector makes a schedule ten times slower. `make test-slow` and `make sim-clients` run more without it.
 func init() { defaultSimSeeds = 10 }

@@ -70,7 +70,7 @@ var drillCases = []drillCase{
 	{name: "silenced leader", plan: `"simulate":{"nameserver":"NODE"},"hold":"15s"`, targetsLeader: true, restartEarly: true, killWhen: inPhase("holding"), simulationNote: "silence-node: NODE stopped answering queries", check: (*drillRun).assertNodeSilent},
 }
 
-// shortDrillCases names the cases that `make test-all` runs.
+// shortDrillCases names the cases that the gate runs.
 var shortDrillCases = []string{"window", "running a webhook", "silence-node"}
 
 // TestE2EDrill kills the leader in each phase of a drill. The next leader continues the drill or reverts it, each step

@@ -1,7 +1,6 @@
 // Package faults checks what clients are answered while machines die, lose their disks, are partitioned or are
 // upgraded. Each node runs in its own network namespace, and nothing touches the host's network.
 //
-// All but one short test are skipped unless MERIDIAN_FAULTS is set, as by `make faults`, which needs root. The anycast
-// recipe runs under `make anycast` instead, and the measurements across oceans under `make oceans`.
-// Start with cluster_linux_test.go.
+// The tests need root, and nearly all are in the long tier. `make faults` runs them on a LAN and across oceans, and
+// `make oceans` runs the measurements. Start with cluster_linux_test.go.
 package faults

@@ -1,3 +1,3 @@
-// Package terraform tests the provider with real OpenTofu against real nodes. `make test-all` runs a short form, and `make
-// terraform` the whole. A query loop runs during every apply, and fails the test if a name is out of DNS for a moment.
+// Package terraform tests the provider with real OpenTofu against real nodes. `make terraform` runs both tiers.
+// A query loop runs during every apply, and fails the test if a name is out of DNS for a moment.
 package terraform

@@ -1,5 +1,5 @@
 // Package ttlwindow checks reported TTL windows against the clients of real caching resolvers, on hosts in network
 // namespaces. It learns about the cluster only through the API and DNS.
 //
-// Only `make e2e` runs it, as root. Start with window_linux_test.go.
+// The tests with resolvers need root. Start with window_linux_test.go.
 package ttlwindow
