@@ -50,7 +50,7 @@ func (s *syncBuffer) await(t *testing.T, text string, times int) {
 		select {
 		case <-s.written:
 		case <-late:
-			t.Fatalf("%q was not written %d times within 20 s:\n%s", text, times, s)
+			t.Fatalf("%q is written %d times: not within 20s: the output is\n%s", text, times, s)
 		}
 	}
 }

@@ -133,9 +133,20 @@ func (sequentialT) Parallel() {}
 
 func (sequentialT) Verbose() bool { return testing.Verbose() }
 
+// Log also reports the cause of a script's failure as an error of its own, by which testrun recognizes a timeout.
+func (t sequentialT) Log(args ...any) {
+	t.T.Log(args...)
+	for line := range strings.Lines(fmt.Sprint(args...)) {
+		if cause, ok := strings.CutPrefix(line, "FAIL: "); ok {
+			t.Error(strings.TrimSpace(cause))
+		}
+	}
+}
+
 func (t sequentialT) Run(name string, f func(testscript.T)) {
 	if !t.T.Run(name, func(t *testing.T) { f(sequentialT{t}) }) {
-		t.Fatalf("the scripts after %s did not run, because it may have left the cluster changed", name)
+		t.Logf("the scripts after %s did not run, because it may have left the cluster changed", name)
+		t.FailNow()
 	}
 }
 

@@ -136,7 +136,7 @@ func runClients(ctx context.Context, t *testing.T, resolver, backendAddr string)
 
 		list, err := resolveWWW(resolver)
 		if err != nil {
-			t.Errorf("a client of unbound got no answer: %v", err)
+			t.Errorf("a client of unbound got %v, want an answer", err)
 			continue
 		}
 

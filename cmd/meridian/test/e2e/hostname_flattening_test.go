@@ -190,7 +190,7 @@ services: [{name: "*.office.example.com", inside: {sources: [10.0.0.0/8], steer:
 				eventText = e.Text
 			}
 		case <-time.After(30 * time.Second):
-			t.Fatalf("the last event is %q", eventText)
+			t.Fatalf("an event about the problem: not within 30s: the last one is %q", eventText)
 		}
 	}
 

@@ -255,7 +255,7 @@ func (l *rekeyLab) startQueries() {
 				l.restarting[i].Unlock()
 
 				if err != nil {
-					l.T.Errorf("a query to %s failed at %v: %v", p.Name, time.Now(), err)
+					l.T.Errorf("a query to %s failed at %v: %v, want an answer", p.Name, time.Now(), err)
 					return
 				}
 			}

@@ -52,7 +52,7 @@ func TestE2EWindow(t *testing.T) {
 				announced[strings.SplitN(e.Text, "; ", 2)[0]] = true
 			}
 		case <-time.After(20 * time.Second):
-			t.Fatalf("events report %v", announced)
+			t.Fatalf("two events about the window: not within 20s: they report %v", announced)
 		}
 	}
 

@@ -61,7 +61,7 @@ func compareUpdates(t *testing.T, c *harness.Cluster, seed uint64, rounds int) {
 			t.Fatalf("seed %d, round %d: got %s, BIND says %s to\n%v", seed, round, got, want, m)
 		}
 		if err := harness.Poll(20*time.Second, func() error { return checkSameZone(key, bind.Addr, node) }); err != nil {
-			t.Fatalf("seed %d, round %d: %v\nafter\n%v", seed, round, err, m)
+			t.Fatalf("seed %d, round %d: the zones differ:\n%v\nafter\n%v", seed, round, err, m)
 		}
 	}
 

@@ -54,7 +54,7 @@ func (f *faultCluster) adoptSuccessor(i int) {
 	select {
 	case <-p.Exited:
 	case <-time.After(30 * time.Second):
-		f.T.Fatalf("%s has no successor", p.Name)
+		f.T.Fatalf("%s has a successor: not within 30s", p.Name)
 	}
 
 	out, err := exec.Command("ip", "netns", "pids", p.NS.Name).Output()

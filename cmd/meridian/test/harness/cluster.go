@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"bytes"
 	"fmt"
 	"net"
 	"net/http"
@@ -119,20 +120,32 @@ func (c *Cluster) Start(i int) {
 	}(p.Cmd, p.Exited)
 }
 
-// crashReport matches the beginning of what a Go program prints when it crashes.
-var crashReport = regexp.MustCompile(`(?m)^(panic|fatal error): (.*\n){1,30}`)
-
-// KillAll kills the nodes. If the test has failed, it prints the end of each log, and any crash before that.
+// KillAll kills the nodes, and prints their logs if the test has failed.
 func (c *Cluster) KillAll() {
 	for _, p := range c.Nodes {
 		p.Kill()
 		if c.T.Failed() && p.Log != nil {
 			b, _ := os.ReadFile(p.Log.Name())
 			c.T.Logf("log of %s:\n%s", p.Name, Tail(b, 6000))
-			if crash := crashReport.Find(b); crash != nil {
-				c.T.Logf("%s crashed:\n%s", p.Name, crash)
-			}
+			c.reportCrash(p, b)
 		}
+	}
+}
+
+// crashReport matches the beginning of what a Go program prints when it crashes.
+var crashReport = regexp.MustCompile(`(?m)^(panic|fatal error): (.*\n){1,30}`)
+
+// reportCrash adds an error if the node has crashed or given up, so that the test is not repeated as if it had only timed
+// out.
+func (c *Cluster) reportCrash(p *Process, log []byte) {
+	if crash := crashReport.Find(log); crash != nil {
+		c.T.Errorf("%s crashed:\n%s", p.Name, crash)
+		return
+	}
+
+	hasGivenUp := p.Cmd != nil && p.Cmd.ProcessState.ExitCode() > 0
+	if hasGivenUp && !bytes.Contains(log, []byte("address already in use")) {
+		c.T.Errorf("%s has exited with the code %d", p.Name, p.Cmd.ProcessState.ExitCode())
 	}
 }
 

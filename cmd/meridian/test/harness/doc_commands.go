@@ -211,7 +211,7 @@ func (s DocSession) RunCommands(t *testing.T, dir, file, text string) (ran int) 
 		ran++
 		var err error
 		if printed[i], err = d.Check(t, s, dir); err != nil {
-			t.Errorf("%s: the command does not do as documented:\n$ %s\n%v", d.Position, d.Command, err)
+			t.Errorf("%s: the command does not do as documented: %v\n$ %s", d.Position, err, d.Command)
 		}
 	}
 

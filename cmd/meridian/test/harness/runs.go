@@ -18,7 +18,6 @@ func E2ERuns() int {
 
 // LogPercentiles sorts the measurements and logs their percentiles. It asserts nothing.
 func LogPercentiles(t *testing.T, what string, list []time.Duration) {
-	t.Helper()
 	slices.Sort(list)
 	at := func(p float64) time.Duration {
 		return list[min(len(list)-1, int(p*float64(len(list))))].Round(time.Millisecond)

@@ -46,7 +46,7 @@ func TestInterruptLosesNothing(t *testing.T) {
 		select {
 		case <-committed:
 		case <-time.After(2 * time.Minute):
-			t.Fatal("the apply did not send three writes")
+			t.Fatal("the apply sends three writes: not within 2m")
 		}
 	}
 

@@ -12,8 +12,8 @@ import (
 // testName matches the names of tests. It leaves out benchmarks, which belong to neither tier.
 var testName = regexp.MustCompile(`^(Test|Fuzz|Example)\S*$`)
 
-// checkComplete returns an error unless every test of the module has run in the long tier, or was skipped there for a
-// reason of its own. A shorter form does not count.
+// checkComplete returns an error unless every test of the module has passed or was skipped in the long tier, and
+// nothing has failed. A shorter form does not count.
 func checkComplete(results []result, out io.Writer) error {
 	tests, err := listTests()
 	if err != nil {
@@ -31,6 +31,10 @@ func checkComplete(results []result, out io.Writer) error {
 	if len(missing) > 0 {
 		return fmt.Errorf("%s\n%d of %d tests, listed above, were neither run nor skipped by a group of the long tier",
 			strings.Join(missing, "\n"), len(missing), len(tests))
+	}
+
+	if failures := withOutcome(results, failed); len(failures) > 0 {
+		return fmt.Errorf("every test is accounted for, but there are failures, such as %s", failures[0].name())
 	}
 
 	fmt.Fprintf(out, "Each of the %d tests has run, or is listed as skipped.\n", len(tests))

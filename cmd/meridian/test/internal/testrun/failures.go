@@ -20,14 +20,14 @@ var (
 	messageLine = regexp.MustCompile(`(?m)^ +(\S+\.go):(\d+): (.*)$`)
 	logCall     = regexp.MustCompile(`\.Logf?\(`)
 
-	// crash matches the output of a panic, a data race or a leak, also in the log of a node.
-	crash = regexp.MustCompile(`(?m)^\s*(panic: |fatal error: |WARNING: DATA RACE|goleak: )`)
+	// crash matches the output of a panic, a data race or a leak, or a frame of a stack. It may be in the log of a node.
+	crash = regexp.MustCompile(`(?m)^\s*(panic: |fatal error: |WARNING: DATA RACE|goleak: )|\.go:\d+ \+0x`)
 
 	// expiredWait matches the message of the helpers that poll for a condition, such as harness.Eventually.
-	expiredWait = regexp.MustCompile(`: not within ([0-9.hms]+)(: |$)`)
+	expiredWait = regexp.MustCompile(`(?:^|: )not within ([0-9.hms]+)(?:: |$)`)
 
 	// overloadError matches a message that ends with an error that a busy machine causes.
-	overloadError = regexp.MustCompile(`: (context deadline exceeded|i/o timeout|address already in use)( \(Client\.Timeout .*\))?$`)
+	overloadError = regexp.MustCompile(`(^|: )(context deadline exceeded|i/o timeout|address already in use)( \(Client\.Timeout .*\))?$`)
 )
 
 // messagesOf returns the messages in a test's output.

@@ -81,7 +81,7 @@ func runTests(args []string, out io.Writer) error {
 	switch {
 	case err != nil:
 		return err
-	case slices.ContainsFunc(results, func(r result) bool { return r.Outcome == failed }):
+	case len(withOutcome(results, failed)) > 0:
 		return errFailed
 	case !slices.ContainsFunc(results, func(r result) bool { return r.Test != "" }):
 		return errors.New("no test matches these packages and flags")

@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -67,59 +66,7 @@ func (r *runner) testNodes(packages []string) ([]result, error) {
 	if err != nil {
 		return results, err
 	}
-
-	for i, first := range results {
-		if !first.timedOut {
-			continue
-		}
-
-		if results[i], err = r.repeat(first); err != nil {
-			return results, err
-		}
-	}
-	return results, nil
-}
-
-// repeat runs a test again, alone. It returns the first result, marked as flaky if the test now passes.
-func (r *runner) repeat(first result) (result, error) {
-	fmt.Fprintf(r.out, "Repeating %s alone, because it timed out or found a port busy.\n", first.name())
-	flags := []string{"-count", "1", "-parallel", "1", "-run", r.pattern(first.Test)}
-	again, err := r.test([]string{"./" + first.Package}, flags)
-	if err != nil {
-		return first, err
-	}
-
-	hasPassed := false
-	hasFailed := false
-	for _, second := range again {
-		hasPassed = hasPassed || (second.Test == first.Test && second.Outcome == passed)
-		if second.Outcome == failed {
-			hasFailed = true
-			first.Output += "\nRepeated alone, it failed again:\n" + second.Output
-		}
-	}
-
-	if hasPassed && !hasFailed {
-		first.Outcome = flaky
-	}
-	return first, nil
-}
-
-// pattern returns a value for -run that selects only test, and the same subtests as the runner's own flags.
-func (r *runner) pattern(test string) string {
-	pattern := "^" + regexp.QuoteMeta(test) + "$"
-	i := slices.Index(r.flags, "-run")
-	if i < 0 {
-		return pattern
-	}
-
-	for alternative := range strings.SplitSeq(r.flags[i+1], "|") {
-		parent, subtests, ok := strings.Cut(alternative, "/")
-		if matches, _ := regexp.MatchString(parent, test); ok && matches {
-			return pattern + "/" + subtests
-		}
-	}
-	return pattern
+	return r.repeatTimeouts(results)
 }
 
 // test runs go test once. extra overrides the runner's flags. A failed test is a result, and not an error.
@@ -136,7 +83,8 @@ func (r *runner) test(packages, extra []string) ([]result, error) {
 	results, readErr := r.collect(stream)
 	err = cmd.Wait()
 
-	if slices.ContainsFunc(results, func(r result) bool { return r.Outcome == failed }) {
+	// Any other end, such as a signal, may have kept packages from running.
+	if cmd.ProcessState.ExitCode() == 1 && len(withOutcome(results, failed)) > 0 {
 		err = nil
 	}
 	if err = errors.Join(readErr, err); err != nil {

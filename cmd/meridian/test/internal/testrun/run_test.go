@@ -103,7 +103,6 @@ func TestRepetitionKeepsTheSubtests(t *testing.T) {
 
 func TestFailuresOutsideTestsAreReported(t *testing.T) {
 	enterSample(t)
-	t.Setenv("SAMPLE_LEAKS", "1")
 	if err := os.WriteFile("tiers/broken.go", []byte("package tiers\n\nvar _ = missing\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +113,7 @@ func TestFailuresOutsideTestsAreReported(t *testing.T) {
 	}
 
 	wantInOrder(t, out, "Failed: panics", "panic: nil map")
-	wantInOrder(t, out, "Failed: leaks", "unexpected goroutines")
+	wantInOrder(t, out, "Flaky: leaks TestBusyPort", "Failed: leaks", "unexpected goroutines")
 	wantInOrder(t, out, "Failed: tiers", "undefined: missing")
 	wantInOrder(t, out, " 3 failed")
 }
@@ -155,14 +154,14 @@ func TestReportListsWhatNeverRan(t *testing.T) {
 func TestCheckNeedsTheLongFormOfEveryTest(t *testing.T) {
 	results := enterSample(t)
 	t.Setenv("MERIDIAN_RESULTS", results)
-	if err := errors.Join(os.RemoveAll("nodes"), os.RemoveAll("panics")); err != nil {
+	if err := errors.Join(os.RemoveAll("nodes"), os.RemoveAll("panics"), os.RemoveAll("leaks")); err != nil {
 		t.Fatal(err)
 	}
 
 	for _, step := range []struct{ tier, packages, missing string }{
-		{"gate", "./...", "leaks TestPasses\ntiers TestLong\ntiers TestNeedsServer\n3 of 3 tests"},
-		{"long", "./tiers", "leaks TestPasses\n1 of 3 tests"},
-		{"long", "./leaks", ""},
+		{"gate", "./...", "plain TestPasses\ntiers TestLong\ntiers TestNeedsServer\n3 of 3 tests"},
+		{"long", "./tiers", "plain TestPasses\n1 of 3 tests"},
+		{"long", "./plain", ""},
 	} {
 		t.Setenv("MERIDIAN_TIER", step.tier)
 		if out, err := testrun("-units", step.packages); err != nil {

@@ -1,17 +1,18 @@
 package leaks
 
 import (
-	"fmt"
 	"os"
 	"testing"
+
+	"example.com/sample/goleak"
 )
 
-func TestMain(m *testing.M) {
-	m.Run()
-	if os.Getenv("SAMPLE_LEAKS") != "" {
-		fmt.Println("goleak: found unexpected goroutines")
-		os.Exit(1)
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func TestLeaks(*testing.T) { goleak.Leaked = true }
+
+func TestBusyPort(t *testing.T) {
+	if os.Mkdir("ran", 0o755) == nil {
+		t.Fatal("bind: address already in use")
 	}
 }
-
-func TestPasses(*testing.T) {}
