@@ -121,13 +121,13 @@ func TestProductionPageFromGit(t *testing.T) {
 
 func TestProductionPageFromTerraform(t *testing.T) {
 	harness.RequireProgram(t, "tofu")
-	in, nodes := startProduction(t)
-	ns1 := nodes[0]
-
-	mirror, err := harness.ProviderMirror()
+	mirror, err := harness.ProviderMirror() // before the test becomes parallel, and others start their nodes
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	in, nodes := startProduction(t)
+	ns1 := nodes[0]
 	ns1.env = append(ns1.env, "HOME="+ns1.dir, "CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE=")
 	ns1.follow("mkdir .terraform.d && ln -s " + mirror + " .terraform.d/plugins")
 

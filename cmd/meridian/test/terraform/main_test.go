@@ -23,10 +23,22 @@ func TestMain(m *testing.M) { harness.Main(m) }
 // program is the command under test: tofu, unless `make terraform TF=terraform` asks for the other.
 var program = cmp.Or(os.Getenv("MERIDIAN_TF"), "tofu")
 
+// providerMirror returns the directory with the provider, which it builds once. It skips the test without tofu.
+func providerMirror(t *testing.T) string {
+	t.Helper()
+	harness.RequireProgram(t, program)
+
+	dir, err := harness.ProviderMirror()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
 // startCluster starts a cluster without any configuration, in ns unless that is nil. It skips the test without tofu.
 func startCluster(t *testing.T, nodes int, ns *harness.Namespace) *harness.Cluster {
 	t.Helper()
-	harness.RequireProgram(t, program)
+	providerMirror(t) // so that nothing compiles beside the nodes
 	c := harness.NewCluster(t)
 	c.Nodes = c.Nodes[:nodes]
 	if ns != nil {
@@ -67,11 +79,7 @@ type stack struct {
 // newStack returns an initialized stack that manages c, which may be nil.
 func newStack(t *testing.T, c *harness.Cluster) *stack {
 	t.Helper()
-	harness.RequireProgram(t, program)
-	plugins, err := harness.ProviderMirror()
-	if err != nil {
-		t.Fatal(err)
-	}
+	plugins := providerMirror(t)
 
 	s := &stack{t: t, c: c, dir: t.TempDir()}
 	settings := filepath.Join(s.dir, "settings.tfrc")
