@@ -88,8 +88,8 @@ help: ## list the targets
 
 ##@ Test
 
-# A test states its own tier: see cmd/meridian/test/tier. Nothing here decides that by a test's name. testrun runs the
-# packages of -nodes one at a time, after the others and with nothing beside them.
+# A test states its own tier: see cmd/meridian/test/tier. The targets only choose packages and subjects. testrun runs
+# the packages of -nodes one at a time, after the others and with nothing beside them.
 TESTRUN = $(GO) tool testrun
 TEST_FLAGS = $(LAZY_GC) -vet off -timeout 60m
 LONG = MERIDIAN_TIER=long
@@ -117,6 +117,9 @@ run_tests = $(TESTRUN) -units '$(filter-out $(WITH_NODES),$1)' -nodes '$(filter 
 # black_box is like run_tests, but takes the names of folders in cmd/meridian/test.
 black_box = $(TESTRUN) -nodes '$(addprefix ./cmd/meridian/test/,$1)' -- $(TEST_FLAGS) -count 1
 
+# A suite that is run by hand prints all its output, which has measured times. .ci/run only prints failures.
+VERBOSE = $(if $(MERIDIAN_RESULTS),,-v)
+
 # The quick suite does not compile the packages whose tests all need real nodes or other servers, nor the Terraform
 # provider, whose libraries take a minute. Packages start in the order given, so the longest come first.
 QUICK_NODES = ./raftstore ./cmd/meridian/test/e2e
@@ -138,7 +141,7 @@ check-go: ## only the checks of the Go code
 	$(GO) mod tidy -diff
 
 check-ui: $(if $(NPM),web/ui/node_modules/.installed) ## only the checks of the UI (needs npm)
-	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'No npm: the UI is not checked.')
+	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'Skipped: the checks and unit tests of the UI, because Node.js 20 or npm is not installed.')
 
 # The gate runs these with the race detector, and the long tier every package that starts goroutines.
 RACED = $(call tested,./raftstore/... ./dnsserver/... ./probes/... ./cmd/meridian/node/...)
@@ -151,7 +154,7 @@ test-black-box: peers compile-black-box ## the gate: the tests that start the bu
 	@$(call run_tests,$(BLACK_BOX))
 
 test-race: peers ## the gate: raftstore, dnsserver, probes and the node in full, with the race detector if you have a C compiler
-	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
+	@$(if $(RACE),,echo 'Skipped: the race detector, because there is no C compiler.')
 	@$(WITH_RACE) $(call run_tests,$(RACED)) $(RACE)
 
 test-all: peers ## every Go test of both tiers: the quick suite, and the next three targets; takes hours
@@ -165,12 +168,13 @@ test-slow-black-box: peers compile-black-box ## the long tier: the tests that st
 	@$(LONG) $(call black_box,$(FOLDERS)) -timeout 180m
 
 test-slow-race: peers ## the long tier: the race detector on every package that starts goroutines
-	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
+	@$(if $(RACE),,echo 'Skipped: the race detector, because there is no C compiler.')
 	@$(LONG) $(WITH_RACE) $(call run_tests,$(filter-out $(BLACK_BOX),$(sort $(RACED) $(WITH_GOROUTINES)))) $(RACE)
 
 # A raced node is several times slower, so these are tests that allow much time.
 test-raced-program: peers ## failovers, drains, a rekey and an upgrade, against a program with the race detector (needs a C compiler; the upgrade needs root)
-	@$(LONG) MERIDIAN_TEST_RACE=1 $(call black_box,e2e faults) -run '^TestFailoverAndDrain$$|^TestE2ERealFailover$$|^TestE2EEdges$$|^TestRekey$$/^plain$$|^TestFaultRollingUpgrade$$/$(LAST_RELEASE)'
+	@[ -n '$(RACE)' ] || { echo 'Skipped: the race detector, because there is no C compiler.'; exit; }; \
+	$(LONG) MERIDIAN_TEST_RACE=1 $(call black_box,e2e faults) -run '^TestFailoverAndDrain$$|^TestE2ERealFailover$$|^TestE2EEdges$$|^TestRekey$$/^plain$$|^TestFaultRollingUpgrade$$/$(LAST_RELEASE)'
 
 LAST_RELEASE = $(shell sed -n 's/^var ReleasedCommits = .*"\(.*\)"}$$/\1/p' cmd/meridian/test/harness/repository_files.go)
 
@@ -231,7 +235,7 @@ rekey-test: ## rekey real nodes under queries, with the leader killed in each st
 
 # stories returns the command that runs the UI's stories with the given flags, or says what they lack.
 stories = @if [ -n "$(NPM)" ] && command -v $${CHROMIUM:-chromium} >/dev/null; then cd web/ui && node stories/run.mjs $1; \
-	else echo 'Not installed: Node.js 20 or chromium. The stories of the UI are skipped (Debian: apt-get install nodejs npm chromium).'; fi
+	else echo 'Skipped: the stories of the UI, because Node.js 20 or chromium is not installed.'; fi
 
 ui-stories: build $(if $(NPM),web/ui/node_modules/.installed) ## the gate's stories of the UI, with a real browser against a real demo (needs npm and chromium)
 	$(call stories,--short)
@@ -245,19 +249,19 @@ faults: ## check clients' answers while machines die, lose their disks and are u
 UPGRADES = 'TestFaultVersionsAreMixed|TestFaultRollingUpgrade'
 
 faults-lan: ## the first part of faults: on a LAN, without the upgrades
-	$(LONG) $(call black_box,faults) -skip $(UPGRADES)
+	$(LONG) $(call black_box,faults) $(VERBOSE) -skip $(UPGRADES)
 
 faults-oceans: ## the same across oceans
-	$(LONG) MERIDIAN_FAULTS=oceans $(call black_box,faults) -run TestFault -skip $(UPGRADES)
+	$(LONG) MERIDIAN_FAULTS=oceans $(call black_box,faults) $(VERBOSE) -run TestFault -skip $(UPGRADES)
 
 upgrades-lan: ## the second part of faults: upgrades from each release, on a LAN
-	$(LONG) $(call black_box,faults) -run $(UPGRADES)
+	$(LONG) $(call black_box,faults) $(VERBOSE) -run $(UPGRADES)
 
 upgrades-oceans: ## the same across oceans
-	$(LONG) MERIDIAN_FAULTS=oceans $(call black_box,faults) -run $(UPGRADES)
+	$(LONG) MERIDIAN_FAULTS=oceans $(call black_box,faults) $(VERBOSE) -run $(UPGRADES)
 
-recipes: ## every recipe with nodes on three continents and 1% loss (as root, with iproute2); MERIDIAN_CURRENT adds the servers of make current; takes 12 minutes
-	$(LONG) MERIDIAN_RECIPES=$${MERIDIAN_RECIPES:-90s} $(call black_box,docs) -v -run TestRecipe
+recipes: ## every recipe with nodes on three continents and 1% loss (as root, with iproute2); MERIDIAN_CURRENT adds the servers of make current
+	$(LONG) MERIDIAN_RECIPES=$${MERIDIAN_RECIPES:-90s} $(call black_box,docs) $(VERBOSE) -run TestRecipe
 
 certificates: bin/tools/pebble ## certbot and lego 4 in two regions, in the layout of docs/start/production.md (as root, with nsd and unbound)
 	$(LONG) $(call black_box,docs) -v -run TestProductionPage
@@ -271,23 +275,23 @@ traffic: ## drains with keep-alive clients in Go and Node.js, behind unbound, ng
 current: ## the probes, and as root the recipes, against current servers, whose bin directories MERIDIAN_CURRENT=DIR:DIR lists
 	@[ -n '$(MERIDIAN_CURRENT)' ] || { echo 'Set MERIDIAN_CURRENT=DIR:DIR... to the bin directories of Patroni 4 from PyPI, and of mysql-server, mysql-client, mongodb, postgresql, go-cockroach, seaweedfs and minio-server from conda-forge.'; exit 1; }
 	@$(MAKE) --no-print-directory current-probes
-	$(LONG) $(call black_box,docs) -run TestRecipe
+	$(LONG) $(call black_box,docs) $(VERBOSE) -run TestRecipe
 
 current-probes: ## only the probes of make current
-	$(LONG) $(call run_tests,./probes) -count 1 -run 'Current|Agrees|^TestPostgres'
+	$(LONG) $(call run_tests,./probes) $(VERBOSE) -count 1 -run 'Current|Agrees|^TestPostgres'
 
 dnssec: ## rollovers, outages and moves of signed zones, watched by three validating resolvers (as root, with knot-resolver)
 	$(LONG) $(call black_box,dnssec) -v
 
 kubernetes: bin/tools/helm bin/tools/external-dns-0.21 bin/tools/external-dns-0.22 ## two versions of ExternalDNS, and the Helm chart, against real API servers (needs etcd, and kube-apiserver from conda-forge's kubernetes-server); the first run is slow
-	$(LONG) $(call black_box,kubernetes)
+	$(LONG) $(call black_box,kubernetes) $(VERBOSE)
 
 TF ?= tofu
 terraform: compile-black-box ## the provider under OpenTofu, or Terraform with TF=terraform: every example in docs/ (as root), and 1,000 resources while the leader dies
-	$(LONG) MERIDIAN_TF=$(TF) $(call black_box,terraform)
+	$(LONG) MERIDIAN_TF=$(TF) $(call black_box,terraform) $(VERBOSE)
 
 packages-test: bin/tools/nfpm bin/tools/helm ## install, upgrade and remove the packages, and run the image and chart (as root, with debootstrap, systemd-container, rpm, skopeo and umoci)
-	$(LONG) $(call black_box,packaging)
+	$(LONG) $(call black_box,packaging) $(VERBOSE)
 
 ##@ Measure
 

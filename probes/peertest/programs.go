@@ -27,7 +27,7 @@ const Host = "127.69.7.1"
 func Program(t testing.TB, name string, more ...string) string {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("not in the quick suite; run make test-all")
+		t.Skip("not in the quick suite; run .ci/run, or go test without -short")
 	}
 
 	for _, dir := range slices.Concat(currentDirs(), more, []string{"/usr/sbin", "/usr/bin", "/usr/local/bin"}) {

@@ -20,8 +20,6 @@ func IsLong() bool {
 // Long leaves the test to the long tier. reason says why it cannot be in the gate.
 func Long(t testing.TB, reason string) {
 	t.Helper()
-	NotQuick(t)
-
 	if !IsLong() {
 		t.Skipf("long tier: %s", reason)
 	}
@@ -41,7 +39,7 @@ func LongWithRace(t testing.TB, reason string) {
 func NotQuick(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("not in the quick suite; run make test-all")
+		t.Skip("not in the quick suite; run .ci/run, or go test without -short")
 	}
 }
 
