@@ -2,7 +2,7 @@ import { settled } from './lib/places.mjs'
 
 /** A region breaks, and is healed: what the page that is always open shows of it. */
 export default {
-  title: 'a region breaks: map, regions and timeline', short: true, order: 3, variants: true, fresh: true,
+  title: 'a region breaks: map, regions and timeline', order: 3, variants: true, fresh: true,
   async run(s) {
     const page = await s.login()
     const us = page.locator('svg [role="link"][aria-label^="us-east"]')

@@ -103,7 +103,6 @@ async function leave(s, shell, page) {
 
 export default {
   title: 'the command line logs in through single sign-on, until an admin ends that person’s access',
-  short: true,
   variants: true,
   async run(s) {
     const provider = await startProvider({ sub: '17', email, email_verified: true, groups: ['dns'] })

@@ -11,7 +11,6 @@ async function seconds(timer) {
 
 export default {
   title: 'a drain counts down to "safe to power off", apart from faults',
-  short: true,
   order: 4,
   variants: true,
   async run(s) {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 
 export default {
   title: 'a dual-stack server has the name and the state that the node gives it',
+  long: 'needs its own demo for one rare kind of server',
   fresh: true,
   async run(s) {
     const page = await s.login()

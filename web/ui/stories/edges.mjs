@@ -32,6 +32,7 @@ function addEdgeWindows(list) {
 
 export default {
   title: 'with a hundred members, those that have a problem come first',
+  long: 'checks a rare layout: a cluster of a hundred members',
   variants: true,
   async run(s) {
     const page = await s.login()

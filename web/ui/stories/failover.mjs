@@ -14,7 +14,6 @@ async function addPlan(s, working) {
 
 export default {
   title: 'a real failover pauses at failed steps, and its drain outlasts it',
-  short: true,
   variants: true,
   fresh: true,
   order: 9,

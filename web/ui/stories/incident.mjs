@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 
 export default {
   title: 'the overview names a dead region and a forgotten drain, with the next step',
-  short: true,
   order: 3,
   variants: true,
   fresh: true,

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 
 export default {
   title: 'by keyboard: skip link, a drain in a few keys, lists and distinct button names',
-  short: true,
   order: 2,
   variants: true,
   async run(s) {

@@ -1,6 +1,6 @@
 /** First log-in: from nothing to the overview, by token and by password; and out again. */
 export default {
-  title: 'first log-in, the frame, and out again', short: true, order: 1, variants: true,
+  title: 'first log-in, the frame, and out again', order: 1, variants: true,
   async run(s) {
     const page = await s.visitor()
     await s.step('who is not logged in is sent to the log-in, and knows where they wanted to go', async () => {

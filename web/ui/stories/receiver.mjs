@@ -6,7 +6,6 @@ import { json } from 'node:stream/consumers'
 
 export default {
   title: 'add a receiver with its secret',
-  short: true,
   async run(s) {
     const keys = []
     const pager = createServer(async (request, response) => {

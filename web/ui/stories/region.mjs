@@ -1,6 +1,6 @@
 /** A region is added: as a draft that others can look at, then used by a service, and seen on the map. */
 export default {
-  title: 'add a region', short: true, order: 9,
+  title: 'add a region', order: 9,
   async run(s) {
     const page = await s.login()
     const { body: www } = await s.put('GET', '/services/www.example.com')

@@ -31,7 +31,7 @@ if (unknown.length || args.some((a) => a.startsWith('-') && !flags.includes(a)))
   process.exit(2)
 }
 const stories = (await Promise.all(all.filter((n) => !wanted.length || wanted.includes(n)).map(async (name) => ({ name, world: 'demo', ...(await import(`./${name}.mjs`)).default }))))
-  .filter((s) => !short || wanted.length || s.short)
+  .filter((s) => !short || wanted.length || !s.long)
   .sort((a, b) => a.world.localeCompare(b.world) * -1 || (a.order ?? 5) - (b.order ?? 5))
   .flatMap((s) => runsOf(s, short, only))
 

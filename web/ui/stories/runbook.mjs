@@ -1,6 +1,6 @@
 /** A runbook is written step by step: what is wrong is told at its step, and order is by keys too. */
 export default {
-  title: 'write a runbook', short: true, variants: true, order: 6,
+  title: 'write a runbook', variants: true, order: 6,
   async run(s) {
     const page = await s.login()
     const step = (n) => page.getByRole('listitem', { name: new RegExp(`^Step ${n},`) })

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 
 export default {
   title: 'Ctrl-K loses no letter, and finds countries, cities and forms',
-  short: true,
   order: 2,
   variants: true,
   async run(s) {

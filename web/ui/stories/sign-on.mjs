@@ -1,7 +1,6 @@
 /** A link survives single sign-on. The provider is played by a redirect to where the callback ends. */
 export default {
   title: 'single sign-on returns to the link that asked for it',
-  short: true,
   async run(s) {
     const page = await s.login()
     await page.route('**/auth/methods', (route) => route.fulfill({ json: { password: false, oidc: true } }))

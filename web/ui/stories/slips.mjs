@@ -5,7 +5,6 @@ import { forms } from './lib/forms.mjs'
 
 export default {
   title: 'add a TXT record beside another, and mistype an address',
-  short: true,
   async run(s) {
     const page = await s.login()
     const f = forms(s, page)

@@ -2,7 +2,7 @@
 import { weighted } from './change.mjs'
 
 export default {
-  title: 'a page that is old cannot write over what it does not show', short: true, order: 7,
+  title: 'a page that is old cannot write over what it does not show', order: 7,
   async run(s) {
     await s.put('PUT', '/services/shop.example.com', weighted)
     const [first, second] = [await s.login(), await s.login()]

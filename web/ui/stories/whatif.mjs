@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 
 export default {
   title: 'what-if by map, city, country, address and AS number',
-  short: true,
   order: 2,
   variants: true,
   async run(s) {

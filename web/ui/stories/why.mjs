@@ -1,6 +1,6 @@
 /** On call: a client in Lagos is sent to Frankfurt. Why? */
 export default {
-  title: 'why a client in Lagos is answered Frankfurt', short: true, order: 2, variants: true,
+  title: 'why a client in Lagos is answered Frankfurt', order: 2, variants: true,
   async run(s) {
     const page = await s.login()
     await s.step('the service page says what each branch keeps and drops for the client', async () => {

@@ -10,7 +10,7 @@ ${Array.from({ length: 450 }, (_, i) => `host-${String(i).padStart(3, '0')} IN A
 `
 
 export default {
-  title: 'import a zone, edit records, export and delete it', short: true, order: 5,
+  title: 'import a zone, edit records, export and delete it', order: 5,
   async run(s) {
     const page = await s.login()
     await s.go(page, '/zones', 'Zones')
