@@ -15,6 +15,8 @@ if (process.platform === 'linux' && process.getuid() === 0 && !process.env.STORI
 }
 
 const { chromium } = await import('playwright-core')
+const { runWithRepeat } = await import('./lib/repeat.mjs')
+const { Results } = await import('./lib/results.mjs')
 const { Story } = await import('./lib/story.mjs')
 const { runsOf, variants } = await import('./lib/variants.mjs')
 const worlds = await import('./lib/world.mjs')
@@ -31,7 +33,6 @@ if (unknown.length || args.some((a) => a.startsWith('-') && !flags.includes(a)))
   process.exit(2)
 }
 const stories = (await Promise.all(all.filter((n) => !wanted.length || wanted.includes(n)).map(async (name) => ({ name, world: 'demo', ...(await import(`./${name}.mjs`)).default }))))
-  .filter((s) => !short || wanted.length || !s.long)
   .sort((a, b) => a.world.localeCompare(b.world) * -1 || (a.order ?? 5) - (b.order ?? 5))
   .flatMap((s) => runsOf(s, short, only))
 
@@ -44,9 +45,9 @@ if (!existsSync(program)) {
 }
 const browser = await chromium.launch({ executablePath: program, args: ['--no-sandbox', '--disable-dev-shm-usage'] })
 let world
-let failed = 0
+let interrupted = false
 const leave = async () => { const w = world; world = undefined; await w?.stop() }
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => void leave().finally(() => process.exit(1)))
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => { interrupted = true; void leave().finally(() => process.exit(1)) })
 
 /** An error without the colours and the endless tries that a browser's has. */
 function tell(error) {
@@ -54,15 +55,25 @@ function tell(error) {
   return [...lines.slice(0, 14), ...lines.slice(14).filter((l) => l.includes('/stories/'))].join('\n    ')
 }
 
-const began = Date.now()
-for (const s of stories) {
+const tail = (log) => log.trim().split('\n').slice(-15).map((t) => `      ${t}`).join('\n')
+
+/** Runs a story once. A world in which it threw is stopped, so a second attempt gets a fresh one. */
+async function attempt(s, again) {
+  if (again) console.log(`      repeating ${s.name} in a fresh world, because it timed out or found a port busy`)
   if (world?.kind !== s.world || s.fresh) {
     await leave()
     const from = Date.now()
-    world = await worlds[s.world]()
+    try {
+      world = await worlds[s.world]()
+    } catch (error) {
+      const line = `FAIL  ${s.name}: ${s.world} did not start`
+      console.log(line)
+      const output = `${line}\n    ${tell(error)}\n${(error.logs ?? []).map((log, i) => `    log ${i + 1}:\n${tail(log)}\n`).join('')}`
+      return { outcome: 'fail', seconds: (Date.now() - from) / 1000, output, error, started: false, findings: [], logs: error.logs ?? [] }
+    }
     console.log(`      ${s.world} started in ${((Date.now() - from) / 1000).toFixed(1)} s`)
   }
-  const story = new Story(browser, world, s.name, shots, s.variant)
+  const story = new Story(browser, world, again ? `${s.name}-again` : s.name, shots, s.variant)
   const from = Date.now()
   let error
   try {
@@ -70,21 +81,34 @@ for (const s of stories) {
   } catch (err) {
     error = err
   }
-  const took = `${((Date.now() - from) / 1000).toFixed(1)} s`
-  if (!error && story.findings.length === 0) console.log(`ok    ${s.name}: ${s.title} (${took})`)
-  else {
-    failed++
-    console.log(`FAIL  ${s.name}: ${s.title} (${took})`)
-    if (error) console.log(`    at: ${story.at}\n    ${tell(error)}`)
-    for (const f of story.findings) console.log(`    found: ${f}`)
-    for (const p of await story.pictures()) console.log(`    picture: ${p}`)
-    for (const l of world.logs) console.log(`    log of ${l}:\n${readFileSync(l, 'utf8').trim().split('\n').slice(-15).map((t) => `      ${t}`).join('\n')}`)
+  if (interrupted) await new Promise(() => {}) // the signal's handler ends the process, and this is no result
+  const seconds = (Date.now() - from) / 1000
+  const outcome = error || story.findings.length > 0 ? 'fail' : story.skipped ? 'skip' : 'pass'
+  const line = `${{ pass: 'ok  ', skip: 'skip', fail: 'FAIL' }[outcome]}  ${s.name}: ${s.title} (${seconds.toFixed(1)} s)`
+  const notes = story.notes.map((n) => `    ${n}`)
+  console.log([line, ...notes].join('\n'))
+  let result = { outcome, seconds, output: story.skipped }
+  if (outcome === 'fail') {
+    const pictures = await story.pictures()
+    const logs = world.logs.map((l) => readFileSync(l, 'utf8'))
+    const lines = [line]
+    if (error) lines.push(`    at: ${story.at}\n    ${tell(error)}`)
+    for (const f of story.findings) lines.push(`    found: ${f}`)
+    for (const p of pictures) lines.push(`    picture: ${p}`)
+    for (const [i, l] of world.logs.entries()) lines.push(`    log of ${l}:\n${tail(logs[i])}`)
+    result = { outcome, seconds, output: `${[...lines, ...notes].join('\n')}\n`, error, started: true, died: world.died?.(), findings: [...story.findings], logs }
   }
-  for (const n of story.notes) console.log(`    ${n}`)
   await story.close()
   if (error || s.fresh) await leave() // what it left behind is nobody else's
+  return result
+}
+
+const began = Date.now()
+const results = new Results(short ? 'gate' : 'long', process.env.MERIDIAN_RESULTS)
+for (const s of stories) {
+  if (short && !wanted.length && s.long) results.add(s.name, { outcome: 'skip', output: `long tier: ${s.long}` })
+  else results.add(s.name, await runWithRepeat(({ again }) => attempt(s, again)))
 }
 await browser.close()
 await leave()
-console.log(failed ? `${failed} of ${stories.length} stories failed` : `${stories.length} stories, all well, in ${((Date.now() - began) / 1000).toFixed(0)} s`)
-process.exit(failed ? 1 : 0)
+process.stdout.write(results.ending((Date.now() - began) / 1000), () => process.exit(results.failed ? 1 : 0))

@@ -33,7 +33,7 @@ export default {
   fresh: true,
   variants: true,
   async run(s) {
-    if (spawnSync('named', ['-v'], { env }).error) return s.note('skipped: named is not installed')
+    if (spawnSync('named', ['-v'], { env }).error) return s.skip('named is not installed')
     const page = await s.login()
     const f = forms(s, page)
     const link = (name) => page.locator('main').getByRole('link', { name, exact: true }).click()

@@ -29,6 +29,11 @@ export class Story {
     this.notes.push(what)
   }
 
+  /** Marks a story that cannot run on this machine. The story then returns. */
+  skip(why) {
+    this.skipped = why
+  }
+
   find(what) {
     if (!this.findings.includes(what)) this.findings.push(what)
   }

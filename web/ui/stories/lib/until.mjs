@@ -5,7 +5,7 @@ export async function until(what, try1, limit = 20_000) {
     try {
       return await try1()
     } catch (err) {
-      if (err.fatal || Date.now() > end) throw new Error(`${what}: not within ${limit / 1000} s: ${err.message}`, { cause: err })
+      if (err.fatal || Date.now() > end) throw Object.assign(new Error(`${what}: not within ${limit / 1000} s: ${err.message}`, { cause: err }), { timedOut: !err.fatal })
     }
     await new Promise((r) => setTimeout(r, 150)) // the pace; the limit decides
   }

@@ -50,21 +50,27 @@ export async function demo() {
       if (!/^ready$/m.test(readFileSync(log, 'utf8'))) throw new Error('it does not say "ready"')
     }, 120_000)
   } catch (err) {
-    err.message += `\n${readFileSync(log, 'utf8').slice(-2000)}`
+    err.logs = [readFileSync(log, 'utf8')]
     await stop()
     throw err
   }
-  return { kind: 'demo', addr: addrs[0], addrs, logs: [log], stop, faults: (what, region) => fetch(`http://127.0.0.1:8090/${what}/${region}`, { method: 'POST' }) }
+  return { kind: 'demo', addr: addrs[0], addrs, logs: [log], stop, died: () => !p.alive(), faults: (what, region) => fetch(`http://127.0.0.1:8090/${what}/${region}`, { method: 'POST' }) }
 }
 
 /** Three `meridian serve` on loopback, each a process of its own. */
 export async function cluster({ empty } = {}) {
   const dir = mkdtempSync(join(tmpdir(), 'meridian-stories-'))
-  const backends = await Promise.all(regions.map((r) => new Promise((done, fail) => {
+  const listening = await Promise.allSettled(regions.map((r) => new Promise((done, fail) => {
     const s = createServer((_, res) => res.end(r.name))
     s.once('error', fail)
     s.listen(8000, r.address, () => done(s))
   })))
+  const backends = listening.flatMap((l) => l.value ?? [])
+  if (backends.length < regions.length) {
+    backends.forEach((b) => b.close()) // or a second attempt would find their ports busy
+    rmSync(dir, { recursive: true, force: true })
+    throw listening.find((l) => l.reason).reason
+  }
   const nodes = regions.map((r, i) => {
     const config = join(dir, `${r.name}.yaml`), log = join(dir, `${r.name}.log`)
     mkdirSync(join(dir, r.name))
@@ -98,7 +104,7 @@ export async function cluster({ empty } = {}) {
       services: [{ name: 'www.example.com', ttl: 5, steer: { nearest: regions.map((r) => ({ pool: `web-${r.name}` })) } }],
     })
   } catch (err) {
-    err.message += `\n${readFileSync(nodes[0].log, 'utf8').slice(-2000)}`
+    err.logs = nodes.map((n) => readFileSync(n.log, 'utf8'))
     await stop()
     throw err
   }
