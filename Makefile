@@ -240,8 +240,8 @@ stories = @if [ -n "$(NPM)" ] && command -v $${CHROMIUM:-chromium} >/dev/null; t
 ui-stories: build $(if $(NPM),web/ui/node_modules/.installed) ## the gate's stories of the UI, with a real browser against a real demo (needs npm and chromium)
 	$(call stories,--short)
 
-ui-stories-all: build $(if $(NPM),web/ui/node_modules/.installed) ## every story of the UI, on each screen
-	$(call stories)
+ui-stories-all: build $(if $(NPM),web/ui/node_modules/.installed) ## every story of the UI, on each screen or on those in SCREENS, as in SCREENS=390-dark
+	$(call stories,$(SCREENS:%=--variant=%))
 
 faults: ## check clients' answers while machines die, lose their disks and are upgraded from each release, on a LAN and across oceans (as root, with iproute2 and nftables); keeps the releases that it builds in bin/releases, or in MERIDIAN_RELEASES
 	@$(MAKE) --no-print-directory -k faults-lan upgrades-lan faults-oceans upgrades-oceans
