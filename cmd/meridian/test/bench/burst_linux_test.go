@@ -20,6 +20,7 @@ import (
 
 // TestBurst sends bursts to every route at once, to a node that crashes if it uses too much memory.
 func TestBurst(t *testing.T) {
+	tier.Long(t, "its requests keep every core busy for half a minute")
 	b := startBurstTarget(t, 1000, 1<<30)
 	b.drainDuringBurst(5)
 }

@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // TestDrillsFromCI runs the script and the commands of docs/traffic/drills.md with the role that the page names.
 func TestDrillsFromCI(t *testing.T) {
+	tier.Long(t, "waits for several whole drills")
 	t.Parallel()
 	harness.RequireProgram(t, "curl")
 	script := harness.ReadRepoFile(t, "deploy/examples/drill/drill.sh")

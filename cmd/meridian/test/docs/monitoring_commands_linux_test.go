@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -119,6 +120,7 @@ const firstNodeMetrics = "http://127.0.0.1:8080/metrics"
 
 // TestPrometheusWatchesTheDemo follows docs/operate/monitoring.md, with the rules and dashboards as they ship.
 func TestPrometheusWatchesTheDemo(t *testing.T) {
+	tier.Long(t, "waits most of a minute for real scrapes and alerts")
 	t.Parallel()
 	page, _ := monitoringPage(t)
 	s := newPageShell(t, "prometheus", page, harness.Root, "prometheus", "promtool", "dig", "curl")

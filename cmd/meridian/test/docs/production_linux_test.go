@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -114,12 +115,14 @@ func TestProductionPage(t *testing.T) {
 }
 
 func TestProductionPageFromGit(t *testing.T) {
+	tier.Long(t, "takes a minute, and TestProductionPage follows most of the same steps")
 	in, nodes := startProduction(t)
 	in.followGuide(nodes, guideSections(t, "1. Install", "4. Create", "A file in git", "Terraform", "6. Delegate", "7. Serve"))
 	in.checkProtection(nodes[0], "www.gtm.example.com")
 }
 
 func TestProductionPageFromTerraform(t *testing.T) {
+	tier.Long(t, "takes a minute, and TestProductionPage follows most of the same steps")
 	harness.RequireProgram(t, "tofu")
 	mirror, err := harness.ProviderMirror() // before the test becomes parallel, and others start their nodes
 	if err != nil {

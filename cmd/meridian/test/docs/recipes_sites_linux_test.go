@@ -16,6 +16,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -35,6 +36,7 @@ func TestRecipeSitesWitness(t *testing.T)   { testSites(t, "east", "west", "offi
 
 // testSites runs the recipe with a node in each of the given sites. One in the office is a witness.
 func testSites(t *testing.T, placement ...string) {
+	tier.Long(t, "fails a site with real databases and brings it back, which takes a minute")
 	inRecipeNetwork(t, "two-data-centres.md", []string{"initdb", "unbound"}, func(r *recipe) {
 		s := startSites(r, placement)
 		hasWitness := slices.Contains(placement, "office")

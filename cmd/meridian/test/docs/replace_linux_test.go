@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -22,6 +23,7 @@ rm -f contexts.yaml lib/meridian/admin.token
 
 // TestReplaceEveryMachine follows "Replace a node" in docs/operate/nodes.md three times, with no saved token.
 func TestReplaceEveryMachine(t *testing.T) {
+	tier.Long(t, "replaces three machines in turn, which takes over a minute")
 	t.Parallel()
 	for _, program := range []string{"nsd", "unbound", "dig", "curl"} {
 		peertest.Program(t, program)

@@ -18,6 +18,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -61,6 +62,7 @@ func servedCertificate(addr string) (*x509.Certificate, error) {
 
 // TestCertificateClients follows the docs while a region is drained. The leader dies during certbot's challenge.
 func TestCertificateClients(t *testing.T) {
+	tier.Long(t, "runs certbot and lego for half a minute; TestOwnCertificate is in the gate")
 	t.Parallel()
 	findPebble(t)
 	peertest.Program(t, "lego")

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -34,6 +35,7 @@ type handoverTest struct {
 // TestE2EHandover drains, evacuates and kills the region of the primary, and restores it. Each time, writers must end
 // up at a primary that accepts writes, and there must be a report.
 func TestE2EHandover(t *testing.T) {
+	tier.Long(t, "waits a minute for switchovers of real Patroni")
 	t.Parallel()
 	c := harness.NewCluster(t)
 	p := peertest.StartPatroni(t, false)

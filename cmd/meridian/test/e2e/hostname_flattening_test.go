@@ -14,6 +14,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -74,6 +75,7 @@ func (f *fakeResolver) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 // An external host name is flattened into addresses at the apex. All nodes follow its changes and keep its last
 // addresses when it cannot be resolved. A node that restarts alone gives the same answer.
 func TestE2EFlattenedHostname(t *testing.T) {
+	tier.Long(t, "waits over a minute for the lookups of a hostname")
 	t.Parallel()
 	c := harness.NewCluster(t)
 	external := newFakeResolver(t)

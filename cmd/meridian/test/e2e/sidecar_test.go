@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // TestSidecarMakesADrainSafe drains each kind of web server while clients keep their connections to it.
@@ -50,6 +51,7 @@ func TestSidecarMakesADrainSafe(t *testing.T) {
 // TestSidecarsOfAFleet scales a fleet out and in under load. In between it kills a sidecar, revokes the token and replaces
 // a node.
 func TestSidecarsOfAFleet(t *testing.T) {
+	tier.Long(t, "takes minutes; TestSidecarMakesADrainSafe is in the gate")
 	t.Parallel()
 	l := startSidecarLab(t)
 	l.addService("shop", "owner: team, endpoints: []")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 func TestChartRenders(t *testing.T) {
@@ -157,6 +158,7 @@ func (k *kubelet) raftIDs() (ids []string) {
 }
 
 func TestChartSurvivesRescheduling(t *testing.T) {
+	tier.Long(t, "moves and restarts the pods of a whole cluster")
 	t.Parallel()
 	k := newKubelet(t, 71)
 	k.install(k.documentedReleases("Install")[0], "meridian")
@@ -186,6 +188,7 @@ func TestChartSurvivesRescheduling(t *testing.T) {
 }
 
 func TestChartRecovers(t *testing.T) {
+	tier.Long(t, "loses and recovers the pods of a whole cluster")
 	t.Parallel()
 	k := newKubelet(t, 72)
 	k.install(k.documentedReleases("Install")[0], "meridian")

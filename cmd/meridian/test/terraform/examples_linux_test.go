@@ -25,6 +25,7 @@ import (
 //
 // The examples name hosts and webhooks, so the cluster runs in a network namespace without a route.
 func TestDocsExamples(t *testing.T) {
+	tier.Long(t, "applies every example in the manual")
 	t.Parallel()
 	harness.RequireProgram(t, program)
 	c := startCluster(t, 3, harness.NewNamespace(t, "tofu"))
@@ -50,10 +51,6 @@ func TestDocsExamples(t *testing.T) {
 		t.Fatalf("only %d examples were found; is the search broken?", len(examples))
 	}
 	for _, e := range examples {
-		if !tier.IsLong() && !slices.Contains([]string{"object-stores.md", "concepts.md"}, filepath.Base(e.page)) {
-			continue
-		}
-
 		t.Run(filepath.Base(e.page), func(t *testing.T) {
 			s := &stack{t, c, s.dir, s.ns, s.env}
 			s.write(exampleHCL(t, e.text))

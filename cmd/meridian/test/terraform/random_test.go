@@ -42,12 +42,9 @@ func (s slot) hcl() string {
 // TestRandomEdits applies seeded edits, and relies on the query loop of each apply. An edit that hands a name to another
 // resource must fail in the plan, and every other must succeed.
 func TestRandomEdits(t *testing.T) {
+	tier.Long(t, "runs OpenTofu hundreds of times")
 	t.Parallel()
-	const seed = 1
-	rounds := 36
-	if tier.IsLong() {
-		rounds = 120
-	}
+	const seed, rounds = 1, 120
 
 	c := startCluster(t, 1, nil)
 	s := newStack(t, c)

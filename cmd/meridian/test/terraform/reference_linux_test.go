@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // TestReferenceExamples applies the examples of the reference pages, and reads them from a second stack. They name other
 // hosts, so the cluster runs in a network namespace without a route.
 func TestReferenceExamples(t *testing.T) {
+	tier.Long(t, "applies the example of every resource")
 	t.Parallel()
 	harness.RequireProgram(t, program)
 	c := startCluster(t, 1, harness.NewNamespace(t, "reference"))
