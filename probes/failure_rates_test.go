@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -238,6 +239,7 @@ func brownoutTrials(usual int) int {
 }
 
 func TestClientsLeaveABrownoutInTime(t *testing.T) {
+	tier.LongWithRace(t, "mostly computes; make test runs it without the detector")
 	for _, c := range []struct {
 		servers int
 		rate    float64

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
 )
@@ -17,6 +18,7 @@ import (
 // TestSimulationOfBrownouts is the judge of the guarantee for partial failures. It takes the same environment variables
 // as TestSimulation, and runs a fifth as many seeds.
 func TestSimulationOfBrownouts(t *testing.T) {
+	tier.LongWithRace(t, "a simulation, which mostly computes; make test runs it without the detector")
 	schedules := []func(*simJudge){(*simJudge).partialFailures, (*simJudge).lossyLink, (*simJudge).partialFailures, (*simJudge).overload}
 	first := simSetting("MERIDIAN_SIM_SEED", 1)
 	for seed := first; seed < first+max(1, simSeeds()/5); seed++ {

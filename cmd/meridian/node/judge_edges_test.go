@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/monitor"
@@ -21,6 +22,7 @@ import (
 // off at any time. It runs a tenth of MERIDIAN_SIM seeds. MERIDIAN_SIM_EDGES sets the number of edges, which is 100 in
 // make sim-edges.
 func TestSimulationOfEdges(t *testing.T) {
+	tier.LongWithRace(t, "a simulation, which mostly computes; make test runs it without the detector")
 	draw := func(r *rand.Rand) *simConfig {
 		c := drawSimConfig(r)
 		c.nodes, c.edgeCount = nil, simSetting("MERIDIAN_SIM_EDGES", 10)

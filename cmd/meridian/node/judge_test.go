@@ -18,6 +18,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -30,6 +31,7 @@ import (
 // each seed, and compares clients' answers and operators' notifications with the truth. It takes the same environment
 // variables as TestSimulation.
 func TestSimulationOfClients(t *testing.T) {
+	tier.LongWithRace(t, "a simulation, which mostly computes; make test runs it without the detector")
 	first := simSetting("MERIDIAN_SIM_SEED", 1)
 	for seed := first; seed < first+simSeeds(); seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // recoverCluster recovers a cluster from a stopped node.
@@ -169,6 +170,7 @@ func TestRecoverNeedsItsFiles(t *testing.T) {
 // Two of five nodes survive. One is recovered, and the other joins it automatically while it keeps serving. So do the
 // nodes that return with their old data, although they would be a majority of the old cluster.
 func TestOthersJoinWhatWasRecovered(t *testing.T) {
+	tier.Long(t, "a rarer case of TestRecoverOneOfThree, and as slow")
 	first := nodetest.NodeConfig(t, "ns1")
 	nodes := []*Node{}
 	cfgs := []Config{}
@@ -224,6 +226,7 @@ func TestOthersJoinWhatWasRecovered(t *testing.T) {
 // Two nodes of one cluster are each recovered. They stay separate, and the one that can reach the other raises an
 // alarm.
 func TestRecoveredTwice(t *testing.T) {
+	tier.Long(t, "a rarer case of TestRecoverOneOfThree, and as slow")
 	nodes, cfgs, stops := startThreeNodes(t)
 	commitChanges(t, nodes[0], 3)
 	for i := len(stops) - 1; i >= 0; i-- {

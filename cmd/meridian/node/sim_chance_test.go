@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // simChance is the source of a simulation's random numbers. Each depends only on the seed and on a name, and so not on
@@ -84,6 +86,7 @@ func TestSeedDecidesFaults(t *testing.T) {
 
 // A seed decides which fault hits which machine, and when, however Raft reacts.
 func TestSimulationRepeatsItsFaults(t *testing.T) {
+	tier.LongWithRace(t, "a simulation, which mostly computes; make test runs it without the detector")
 	const seed = 1 // its schedule is long, with restarts, removals and flipped bits
 
 	var first, again []string

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // TestSimulation puts five machines through random schedules of faults while clients write, and checks the guarantees
@@ -28,6 +30,7 @@ import (
 //	MERIDIAN_SIM_SEED  the first seed; 1 if it is not set
 //	MERIDIAN_SIM_LOG   a directory for the logs of what failed
 func TestSimulation(t *testing.T) {
+	tier.LongWithRace(t, "a simulation, which mostly computes; make test runs it without the detector")
 	first := simSetting("MERIDIAN_SIM_SEED", 1)
 	for seed := first; seed < first+simSeeds(); seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

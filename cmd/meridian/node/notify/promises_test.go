@@ -11,6 +11,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -45,6 +46,7 @@ type trial struct {
 
 // TestPromises holds what Meridian says about its answers against the answers themselves.
 func TestPromises(t *testing.T) {
+	tier.LongWithRace(t, "mostly computes; make test runs it without the detector")
 	seen := map[string]int{}
 	for seed := range uint64(worldCount()) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
@@ -321,6 +322,7 @@ func pages(snap *snapshot.Snapshot) map[string]bool {
 //   - Notifications about endpoints, pools and regions follow the probes, so that no control alone raises one.
 //   - MeridianRegionDown cannot tell pending endpoints from unmonitored ones, so it fires for a region that is only degraded.
 func TestViewsAgree(t *testing.T) {
+	tier.LongWithRace(t, "mostly computes; make test runs it without the detector")
 	seeds := 30
 	if testing.Short() {
 		seeds = 2 * len(trees)

@@ -35,6 +35,7 @@ func (o *oceanCluster) drainEverywhere(i, region int) time.Duration {
 
 // A drain reaches the node whose link to the leader is broken.
 func TestOceansBrokenLinkShort(t *testing.T) {
+	tier.Long(t, "takes 20 s alone; TestOceansShort is in the gate")
 	tier.NotQuick(t)
 	o := newOceanCluster(t, "", 1, "interval: 1s, timeout: 900ms, confirm: 250ms")
 	o.moveLead(0)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 const (
@@ -62,6 +63,7 @@ func rrsets(c *harness.Cluster) string {
 }
 
 func TestTypeChange(t *testing.T) {
+	tier.Long(t, "a rarer case, which runs OpenTofu many times")
 	t.Parallel()
 	c := startCluster(t, 1, nil)
 	s := newStack(t, c)
@@ -82,6 +84,7 @@ func TestTypeChange(t *testing.T) {
 }
 
 func TestUnknownNames(t *testing.T) {
+	tier.Long(t, "a rarer case, which runs OpenTofu many times")
 	t.Parallel()
 	c := startCluster(t, 1, nil)
 	s := newStack(t, c)
@@ -116,6 +119,7 @@ resource "meridian_pool" "spare" {
 }
 
 func TestPlanRefusesHandovers(t *testing.T) {
+	tier.Long(t, "a rarer case, which runs OpenTofu many times")
 	t.Parallel()
 	c := startCluster(t, 1, nil)
 	s := newStack(t, c)
@@ -173,6 +177,7 @@ func TestDestroyAfterRefusedEdit(t *testing.T) {
 
 // TestRecordsToServiceAndBack follows the manual's steps.
 func TestRecordsToServiceAndBack(t *testing.T) {
+	tier.Long(t, "a rarer case, which runs OpenTofu many times")
 	t.Parallel()
 	c := startCluster(t, 1, nil)
 	s := newStack(t, c)
@@ -205,6 +210,7 @@ func TestRecordsToServiceAndBack(t *testing.T) {
 }
 
 func TestRoute53Values(t *testing.T) {
+	tier.Long(t, "a rarer case, which runs OpenTofu many times")
 	t.Parallel()
 	c := startCluster(t, 1, nil)
 	s := newStack(t, c)

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 )
 
@@ -30,6 +31,7 @@ output "id" { value = meridian_service.s.id }
 `
 
 func TestRenames(t *testing.T) {
+	tier.Long(t, "a rarer case, which runs OpenTofu many times")
 	t.Parallel()
 	c := startCluster(t, 1, nil)
 	s := newStack(t, c)

@@ -11,9 +11,11 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 func TestWaitsForVerdicts(t *testing.T) {
+	tier.Long(t, "a rarer case, which runs OpenTofu many times")
 	t.Parallel()
 	c := startCluster(t, 1, nil)
 	c.Must(c.CallAPI(0, http.MethodPut, "/zones/example.com", "text/dns", harness.DemoZone, nil))

@@ -12,6 +12,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -153,6 +154,7 @@ func questionsOf(c *harness.Cluster) (questions []dns.Question, err error) {
 
 // Two applies leave a name out of DNS for as long as the second takes to start.
 func TestWatchFindsGap(t *testing.T) {
+	tier.Long(t, "a rarer case, which runs OpenTofu many times")
 	t.Parallel()
 	c := startCluster(t, 1, nil)
 	s := newStack(t, c)

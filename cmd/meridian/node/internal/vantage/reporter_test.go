@@ -10,12 +10,14 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
 // A vantage sends one report per period, whatever changes. The first change is sent at once, and later ones wait
 // for the next period.
 func TestReportsAtAConstantRate(t *testing.T) {
+	tier.LongWithRace(t, "mostly computes; make test runs it without the detector")
 	synctest.Test(t, func(t *testing.T) {
 		changed := make(chan struct{}, 1)
 		var mu sync.Mutex

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/shipper"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/feed"
@@ -195,6 +196,7 @@ func randomStreams(r *rand.Rand, q tail.Query, share float64) (streams []*stream
 // TestSafeIsNeverFalse drains endpoints whose true traffic is known, while their sources fail at random. The lines of a
 // log pass through the shipper of meridian observe and the stores of two nodes, and loads through the state.
 func TestSafeIsNeverFalse(t *testing.T) {
+	tier.LongWithRace(t, "mostly computes; make test runs it without the detector")
 	const (
 		blind     = 22 // seconds for which a report counts as fresh, and so may miss traffic that returns
 		logDelay  = 6  // seconds in which a sound log shows that traffic has left
