@@ -39,8 +39,8 @@ type packageRun struct {
 // framing matches the lines with which go test -v only says whose output follows.
 var framing = regexp.MustCompile(`^=== (RUN|PAUSE|CONT|NAME) `)
 
-// progressSeconds is how long a test must take to get a line of its own.
-const progressSeconds = 10
+// progressSeconds is how long a test or subtest must take to get a line of its own.
+const progressSeconds = 20
 
 // collect reads the output of go test -json, prints the progress, and returns the results.
 func (r *runner) collect(stream io.Reader) ([]result, error) {
@@ -113,12 +113,12 @@ func (p *packageRun) add(e event) {
 // showProgress prints a line for each package, and for each test that failed or took long. With -v, it prints all output.
 func (r *runner) showProgress(e event) {
 	isVerdict := strings.HasPrefix(e.Output, "ok  \t") || strings.HasPrefix(e.Output, "FAIL\t")
-	isTopLevel := e.Test != "" && !strings.Contains(e.Test, "/")
+	isFailure := outcome(e.Action) == failed && e.Test == topLevel(e.Test)
 
 	switch {
 	case slices.Contains(r.flags, "-v"), e.Test == "" && isVerdict:
 		fmt.Fprint(r.out, e.Output)
-	case isTopLevel && e.ends() && (outcome(e.Action) == failed || e.Elapsed >= progressSeconds):
+	case e.Test != "" && e.ends() && (isFailure || e.Elapsed >= progressSeconds):
 		fmt.Fprintf(r.out, "--- %s: %s (%.2fs)\n", strings.ToUpper(e.Action), e.Test, e.Elapsed)
 	}
 }
