@@ -462,9 +462,9 @@ func TestRecipePatroni(t *testing.T) {
 		r.stayHealthy()
 
 		r.expectFailure("orders/pg1", "orders/pg2", "orders/pg3") // Patroni may restart any of them
-		r.rehearse("meridian drain")
+		id := regexp.MustCompile(`\bc\d+\b`).FindString(r.rehearse("meridian drain"))
 		primary := cluster.AwaitNewPrimary(t, cluster.Members[0])
-		r.rehearse("meridian undrain")
+		r.run(strings.Replace(r.quote("(?m)^meridian undrain.*"), "ID", id, 1))
 		r.await("orders-rw.example.com", american, primary.Host)
 
 		cluster.AwaitAll(t)
