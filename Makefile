@@ -26,7 +26,7 @@ NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 :
 .PHONY: build run ui docs site packages reproducible geo clean help
 .PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-black-box compile-race
 .PHONY: test-slow test-slow-black-box test-slow-race test-raced-program test-unprivileged test-complete test-replay peers
-.PHONY: fuzz sim sim-clients sim-edges e2e rekey-test faults faults-lan faults-oceans upgrades-lan upgrades-oceans
+.PHONY: fuzz sim sim-clients sim-edges e2e rekey-test faults faults-lan faults-oceans upgrades-lan upgrades-oceans mixed-lan mixed-oceans
 .PHONY: recipes certificates anycast traffic current current-probes dnssec kubernetes ui-stories ui-stories-all terraform packages-test
 .PHONY: bench bench-everything bench-burst bench-memory bench-age bench-drills bench-edges soak harm real-clients brownouts oceans roles
 
@@ -244,21 +244,30 @@ ui-stories-all: build $(if $(NPM),web/ui/node_modules/.installed) ## every story
 	$(call stories,$(SCREENS:%=--variant=%))
 
 faults: ## check clients' answers while machines die, lose their disks and are upgraded from each release, on a LAN and across oceans (as root, with iproute2 and nftables); keeps the releases that it builds in bin/releases, or in MERIDIAN_RELEASES
-	@$(MAKE) --no-print-directory -k faults-lan upgrades-lan faults-oceans upgrades-oceans
+	@$(MAKE) --no-print-directory -k faults-lan upgrades-lan mixed-lan faults-oceans upgrades-oceans mixed-oceans
 
+# Each of these parts of faults takes under an hour.
+ON_LAN = $(LONG) $(call black_box,faults) $(VERBOSE) -timeout 90m
+ON_OCEANS = MERIDIAN_FAULTS=oceans $(ON_LAN)
 UPGRADES = 'TestFaultVersionsAreMixed|TestFaultRollingUpgrade'
 
-faults-lan: ## the first part of faults: on a LAN, without the upgrades
-	$(LONG) $(call black_box,faults) $(VERBOSE) -skip $(UPGRADES)
+faults-lan: ## a part of faults: those without earlier releases, on a LAN
+	$(ON_LAN) -skip $(UPGRADES)
 
 faults-oceans: ## the same across oceans
-	$(LONG) MERIDIAN_FAULTS=oceans $(call black_box,faults) $(VERBOSE) -run TestFault -skip $(UPGRADES)
+	$(ON_OCEANS) -run TestFault -skip $(UPGRADES)
 
-upgrades-lan: ## the second part of faults: upgrades from each release, on a LAN
-	$(LONG) $(call black_box,faults) $(VERBOSE) -run $(UPGRADES)
+upgrades-lan: ## a part of faults: a rolling upgrade from each release, on a LAN
+	$(ON_LAN) -run TestFaultRollingUpgrade
 
 upgrades-oceans: ## the same across oceans
-	$(LONG) MERIDIAN_FAULTS=oceans $(call black_box,faults) $(VERBOSE) -run $(UPGRADES)
+	$(ON_OCEANS) -run TestFaultRollingUpgrade
+
+mixed-lan: ## a part of faults: Raft snapshots between this version and each release, on a LAN
+	$(ON_LAN) -run TestFaultVersionsAreMixed
+
+mixed-oceans: ## the same across oceans
+	$(ON_OCEANS) -run TestFaultVersionsAreMixed
 
 recipes: ## every recipe with nodes on three continents and 1% loss (as root, with iproute2); MERIDIAN_CURRENT adds the servers of make current
 	$(LONG) MERIDIAN_RECIPES=$${MERIDIAN_RECIPES:-90s} $(call black_box,docs) $(VERBOSE) -run TestRecipe

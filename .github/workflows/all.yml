@@ -16,7 +16,7 @@ jobs:
     with:
       groups: >-
         ["lint", "slow", "slow-race", "raced-program", "fuzz", "stories", "e2e", "dns", "manual", "recipes", "deploy",
-        "faults", "faults-oceans", "upgrades", "upgrades-oceans"]
+        "faults", "faults-oceans", "upgrades", "upgrades-oceans", "mixed", "mixed-oceans"]
       cache: false
 
   complete:
