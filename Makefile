@@ -63,11 +63,10 @@ reproducible: bin/tools/nfpm ## build the last commit's packages twice, once wit
 	sh deploy/release/reproduce.sh ARCHES='$(ARCHES)' PROVIDERS='$(PROVIDERS)'
 
 # These tools stay out of go.mod because of their many dependencies. Unoptimized, they compile faster.
-TOOLS = helm nfpm pebble external-dns
+TOOLS = helm nfpm pebble
 TOOL_helm = helm.sh/helm/v3/cmd/helm@v3.22.2
 TOOL_nfpm = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.47.0
 TOOL_pebble = github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3
-TOOL_external-dns = sigs.k8s.io/external-dns@v0.21.0
 $(TOOLS:%=bin/tools/%):
 	GOBIN="$(CURDIR)/bin/tools" $(GO) install -gcflags 'all=-N -l -dwarf=false' -gcflags std=-dwarf=false -ldflags '-s -w' $(TOOL_$(@F))
 
@@ -75,6 +74,9 @@ $(TOOLS:%=bin/tools/%):
 bin/tools/external-dns-0.21 bin/tools/external-dns-0.22: bin/tools/external-dns-%:
 	GOBIN="$(CURDIR)/$@.tmp" $(GO) install -gcflags 'all=-N -l -dwarf=false' -ldflags '-s -w' sigs.k8s.io/external-dns@v$*.0
 	mv $@.tmp/external-dns $@ && rmdir $@.tmp
+
+bin/tools/external-dns: bin/tools/external-dns-0.21
+	ln -f $< $@
 
 geo: ## rebuild the embedded country data (needs npm)
 	policy/geo/gen/rebuild.sh
@@ -200,7 +202,7 @@ test-replay: ## only the logs of earlier releases, which this build must apply a
 
 peers: ## name the programs that some tests need and that are not installed
 	@missing=; for p in $(PEERS); do PATH=$$PATH:/usr/sbin command -v $$p >/dev/null 2>&1 || missing="$$missing $$p"; done; \
-	if [ -n "$$missing" ]; then echo "Not installed:$$missing. The tests that need them are skipped. .ci/run lists the Debian packages (make e2e also needs knot-resolver and nftables), and make bin/tools/NAME builds $(TOOLS)."; fi
+	if [ -n "$$missing" ]; then echo "Not installed:$$missing. The tests that need them are skipped. .ci/run lists the Debian packages (make e2e also needs knot-resolver and nftables), and make bin/tools/NAME builds $(TOOLS) external-dns."; fi
 
 FUZZTIME ?= 5m
 FUZZ ?= Fuzz
