@@ -62,7 +62,7 @@ func TestWorkflowsRunEveryGroup(t *testing.T) {
 // helper that skips in the quick suite would take its callers out of the gate.
 func TestOnlyKnownHelpersShortenTests(t *testing.T) {
 	known := []string{"cmd/meridian/test/tier", "cmd/meridian/test/harness", "probes/peertest"}
-	shortens := regexp.MustCompile(`testing\.Short|meridian/test/(tier|harness)"|probes/peertest"`)
+	shortens := regexp.MustCompile(`testing\.Short|meridian/test/(tier|harness)"|peertest\.(Program|Start|New|Postgres|PgBouncer)`)
 
 	for _, p := range listPackages(t) {
 		if slices.Contains(known, p.path()) {
