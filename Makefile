@@ -294,7 +294,8 @@ current-probes: ## only the probes of make current
 dnssec: ## rollovers, outages and moves of signed zones, watched by three validating resolvers (as root, with knot-resolver)
 	$(LONG) $(call black_box,dnssec) -v
 
-kubernetes: bin/tools/helm bin/tools/external-dns-0.21 bin/tools/external-dns-0.22 ## two versions of ExternalDNS, and the Helm chart, against real API servers (needs etcd, and kube-apiserver from conda-forge's kubernetes-server); the first run is slow
+kubernetes: bin/tools/helm ## two versions of ExternalDNS, and the Helm chart, against real API servers (needs etcd, and kube-apiserver from conda-forge's kubernetes-server); the first run is slow
+	@$(MAKE) --no-print-directory -k bin/tools/external-dns-0.21 bin/tools/external-dns-0.22 || echo 'Skipped: the tests of a version of ExternalDNS that could not be built.'
 	$(LONG) $(call black_box,kubernetes) $(VERBOSE)
 
 TF ?= tofu

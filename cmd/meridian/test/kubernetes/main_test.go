@@ -23,7 +23,7 @@ func require(t *testing.T, programs ...string) {
 	tier.Long(t, "needs a real API server, and versions of ExternalDNS that take minutes to build")
 	for _, name := range append(programs, "etcd", "kube-apiserver") {
 		if _, err := exec.LookPath(name); err != nil {
-			t.Skipf("%s is not installed (see docs/contributing.md)", name)
+			t.Skipf("%s is not installed (see make kubernetes in make help)", name)
 		}
 	}
 }
