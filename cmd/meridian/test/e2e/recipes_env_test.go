@@ -83,12 +83,18 @@ func (env *recipeEnv) rehearse(t *testing.T, page string) {
 		t.Fatalf("%s.md does not say how to rehearse it", page)
 	}
 
+	id := "" // of the control that the last command made
 	for line := range strings.Lines(string(found[1])) {
-		if strings.HasPrefix(line, "meridian ") {
-			if err := (harness.DocCommand{Command: line}).Run(env.Cluster, env.Dir); err != nil {
-				t.Errorf("%s.md: %s: %v", page, line, err)
-			}
+		if !strings.HasPrefix(line, "meridian ") {
+			continue
 		}
+
+		command := harness.DocCommand{Command: strings.Replace(line, "undrain ID", "undrain "+id, 1)}
+		printed, err := command.Check(t, env.DocSession()[:1], env.Dir)
+		if err != nil {
+			t.Errorf("%s.md: %s: %v", page, strings.TrimSpace(line), err)
+		}
+		id = regexp.MustCompile(`\bc\d+\b`).FindString(strings.Join(printed, "\n"))
 	}
 }
 
