@@ -149,32 +149,32 @@ check-ui: $(if $(NPM),web/ui/node_modules/.installed) ## only the checks of the 
 RACED = $(call tested,./raftstore/... ./dnsserver/... ./probes/... ./cmd/meridian/node/...)
 WITH_GOROUTINES = $(filter $(call tested,./...),$(call folders,^\s*go \w|\.Go\W|AfterFunc|httptest\.New\w*Server,*.go))
 
-test-long: peers ## the gate: in full, what the quick suite skips or shortens, except the packages of the next two targets
+test-long: ## the gate: in full, what the quick suite skips or shortens, except the packages of the next two targets
 	@$(call run_tests,$(filter-out $(BLACK_BOX) $(RACED),$(SHORTENED)))
 
-test-black-box: peers compile-black-box ## the gate: the tests that start the built program
+test-black-box: compile-black-box ## the gate: the tests that start the built program
 	@$(call run_tests,$(BLACK_BOX))
 
-test-race: peers ## the gate: raftstore, dnsserver, probes and the node in full, with the race detector if you have a C compiler
+test-race: ## the gate: raftstore, dnsserver, probes and the node in full, with the race detector if you have a C compiler
 	@$(if $(RACE),,echo 'Skipped: the race detector, because there is no C compiler.')
 	@$(WITH_RACE) $(call run_tests,$(RACED)) $(RACE)
 
 test-all: peers ## every Go test of both tiers: the quick suite, and the next three targets; takes hours
 	@$(MAKE) --no-print-directory -k test test-slow test-slow-black-box test-slow-race
 
-test-slow: peers ## the long tier: every test that does not start the built program
+test-slow: ## the long tier: every test that does not start the built program
 	@$(LONG) $(call run_tests,$(filter-out $(BLACK_BOX),$(call tested,./...)))
 
 FOLDERS ?= $(notdir $(BLACK_BOX))
-test-slow-black-box: peers compile-black-box ## the long tier: the tests that start the built program, or only those in FOLDERS, as in FOLDERS='e2e docs'
+test-slow-black-box: compile-black-box ## the long tier: the tests that start the built program, or only those in FOLDERS, as in FOLDERS='e2e docs'
 	@$(LONG) $(call black_box,$(FOLDERS)) -timeout 180m
 
-test-slow-race: peers ## the long tier: the race detector on every package that starts goroutines
+test-slow-race: ## the long tier: the race detector on every package that starts goroutines
 	@$(if $(RACE),,echo 'Skipped: the race detector, because there is no C compiler.')
 	@$(LONG) $(WITH_RACE) $(call run_tests,$(filter-out $(BLACK_BOX),$(sort $(RACED) $(WITH_GOROUTINES)))) $(RACE)
 
 # A raced node is several times slower, so these are tests that allow much time.
-test-raced-program: peers ## failovers, drains, a rekey and an upgrade, against a program with the race detector (needs a C compiler; the upgrade needs root)
+test-raced-program: ## failovers, drains, a rekey and an upgrade, against a program with the race detector (needs a C compiler; the upgrade needs root)
 	@[ -n '$(RACE)' ] || { echo 'Skipped: the race detector, because there is no C compiler.'; exit; }; \
 	$(LONG) MERIDIAN_TEST_RACE=1 $(call black_box,e2e faults) -run '^TestFailoverAndDrain$$|^TestE2ERealFailover$$|^TestE2EEdges$$|^TestRekey$$/^plain$$|^TestFaultRollingUpgrade$$/$(LAST_RELEASE)'
 
