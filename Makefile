@@ -169,9 +169,13 @@ FOLDERS ?= $(notdir $(BLACK_BOX))
 test-slow-black-box: compile-black-box ## the long tier: the tests that start the built program, or only those in FOLDERS, as in FOLDERS='e2e docs'
 	@$(LONG) $(call black_box,$(FOLDERS)) -timeout 180m
 
+# The tests of policy nearly only compute, which the race detector makes ten times slower, so it gets their short forms.
+SLOW_RACED = $(filter-out $(BLACK_BOX),$(sort $(RACED) $(WITH_GOROUTINES)))
+
 test-slow-race: ## the long tier: the race detector on every package that starts goroutines
 	@$(if $(RACE),,echo 'Skipped: the race detector, because there is no C compiler.')
-	@$(LONG) $(WITH_RACE) $(call run_tests,$(filter-out $(BLACK_BOX),$(sort $(RACED) $(WITH_GOROUTINES)))) $(RACE)
+	@$(WITH_RACE) $(call run_tests,$(filter ./policy%,$(SLOW_RACED))) $(RACE) -short
+	@$(LONG) $(WITH_RACE) $(call run_tests,$(filter-out ./policy%,$(SLOW_RACED))) $(RACE)
 
 # A raced node is several times slower, so these are tests that allow much time.
 test-raced-program: ## failovers, drains, a rekey and an upgrade, against a program with the race detector (needs a C compiler; the upgrade needs root)
