@@ -14,7 +14,15 @@ import (
 
 // IsLong reports whether the long tier is running. A test can then try more cases than it does in the gate.
 func IsLong() bool {
-	return os.Getenv("MERIDIAN_TIER") == "long" && !testing.Short()
+	switch name := os.Getenv("MERIDIAN_TIER"); name {
+	case "", "gate":
+		return false
+	case "long":
+		return !testing.Short()
+	default:
+		// Skipping would let a mistyped command pass without running its test.
+		panic("MERIDIAN_TIER is " + name + "; it can be gate or long")
+	}
 }
 
 // Long leaves the test to the long tier. reason says why it cannot be in the gate.
