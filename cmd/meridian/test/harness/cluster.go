@@ -133,7 +133,7 @@ func (c *Cluster) KillAll() {
 }
 
 // crashReport matches the beginning of what a Go program prints when it crashes.
-var crashReport = regexp.MustCompile(`(?m)^(panic|fatal error): (.*\n){1,30}`)
+var crashReport = regexp.MustCompile(`(?m)^(panic|fatal error|SIG[A-Z]+): (.*\n){1,30}`)
 
 // reportCrash adds an error if the node has crashed or given up, so that the test is not repeated as if it had only timed
 // out.

@@ -4,7 +4,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -20,7 +19,7 @@ func RequireProgram(t *testing.T, name string) string {
 
 	file, ok := FindProgram(name)
 	if !ok {
-		t.Skipf("%s is not installed (Debian: apt-get install %s)", name, strings.TrimSuffix(name, "d"))
+		t.Skipf("%s is not installed; .ci/install names the packages", name)
 	}
 	return file
 }
