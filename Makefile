@@ -174,8 +174,8 @@ SLOW_RACED = $(filter-out $(BLACK_BOX),$(sort $(RACED) $(WITH_GOROUTINES)))
 
 test-slow-race: ## the long tier: the race detector on every package that starts goroutines
 	@$(if $(RACE),,echo 'Skipped: the race detector, because there is no C compiler.')
-	@$(WITH_RACE) $(call run_tests,$(filter ./policy%,$(SLOW_RACED))) $(RACE) -short
-	@$(LONG) $(WITH_RACE) $(call run_tests,$(filter-out ./policy%,$(SLOW_RACED))) $(RACE)
+	@$(WITH_RACE) $(call run_tests,$(filter ./policy%,$(SLOW_RACED))) $(RACE) -short; first=$$?; \
+	$(LONG) $(WITH_RACE) $(call run_tests,$(filter-out ./policy%,$(SLOW_RACED))) $(RACE) && exit $$first
 
 # A raced node is several times slower, so these are tests that allow much time.
 test-raced-program: ## failovers, drains, a rekey and an upgrade, against a program with the race detector (needs a C compiler; the upgrade needs root)
