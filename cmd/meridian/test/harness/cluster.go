@@ -1,14 +1,12 @@
 package harness
 
 import (
-	"bytes"
 	"fmt"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"testing"
 	"time"
 
@@ -120,32 +118,30 @@ func (c *Cluster) Start(i int) {
 	}(p.Cmd, p.Exited)
 }
 
-// KillAll kills the nodes, and prints their logs if the test has failed.
+// KillAll kills the nodes, and fails the test if one of them has crashed. If the test has failed, it prints their logs.
 func (c *Cluster) KillAll() {
+	logs := map[*Process][]byte{}
 	for _, p := range c.Nodes {
 		p.Kill()
-		if c.T.Failed() && p.Log != nil {
-			b, _ := os.ReadFile(p.Log.Name())
-			c.T.Logf("log of %s:\n%s", p.Name, Tail(b, 6000))
-			c.reportCrash(p, b)
+		if p.Log != nil {
+			logs[p], _ = os.ReadFile(p.Log.Name()) // it may be a pipe
+		}
+
+		if err := p.checkCrash(logs[p]); err != nil {
+			c.T.Error(err)
 		}
 	}
-}
 
-// crashReport matches the beginning of what a Go program prints when it crashes.
-var crashReport = regexp.MustCompile(`(?m)^(panic|fatal error|SIG[A-Z]+): (.*\n){1,30}`)
+	for _, p := range c.Nodes {
+		if !c.T.Failed() || p.Log == nil {
+			continue
+		}
+		c.T.Logf("log of %s:\n%s", p.Name, Tail(logs[p], 6000))
 
-// reportCrash adds an error if the node has crashed or given up, so that the test is not repeated as if it had only timed
-// out.
-func (c *Cluster) reportCrash(p *Process, log []byte) {
-	if crash := crashReport.Find(log); crash != nil {
-		c.T.Errorf("%s crashed:\n%s", p.Name, crash)
-		return
-	}
-
-	hasGivenUp := p.Cmd != nil && p.Cmd.ProcessState.ExitCode() > 0
-	if hasGivenUp && !bytes.Contains(log, []byte("address already in use")) {
-		c.T.Errorf("%s has exited with the code %d", p.Name, p.Cmd.ProcessState.ExitCode())
+		// Some tests make a node exit. In one that has failed anyway, the error prevents a repetition.
+		if err := p.checkExit(logs[p]); err != nil {
+			c.T.Error(err)
+		}
 	}
 }
 
