@@ -116,6 +116,13 @@ func (c *Cluster) Start(i int) {
 		_ = cmd.Wait()
 		close(done)
 	}(p.Cmd, p.Exited)
+
+	// A test binary that reaches its -timeout runs no cleanups, and would leave the node running.
+	if deadline, ok := c.T.Deadline(); ok {
+		process := p.Cmd.Process
+		timer := time.AfterFunc(time.Until(deadline)-100*time.Millisecond, func() { _ = process.Kill() })
+		c.T.Cleanup(func() { timer.Stop() })
+	}
 }
 
 // KillAll kills the nodes, and fails the test if one of them has crashed. If the test has failed, it prints their logs.
