@@ -8,21 +8,28 @@
 package tier
 
 import (
+	"fmt"
 	"os"
 	"testing"
 )
 
+// IsLongSelected reports whether MERIDIAN_TIER selects the long tier. It returns an error if the variable names no tier.
+func IsLongSelected() (bool, error) {
+	name := os.Getenv("MERIDIAN_TIER")
+	if name != "" && name != "gate" && name != "long" {
+		return false, fmt.Errorf("MERIDIAN_TIER is %q; it can be gate or long", name)
+	}
+	return name == "long", nil
+}
+
 // IsLong reports whether the long tier is running. A test can then try more cases than it does in the gate.
 func IsLong() bool {
-	switch name := os.Getenv("MERIDIAN_TIER"); name {
-	case "", "gate":
-		return false
-	case "long":
-		return !testing.Short()
-	default:
+	selected, err := IsLongSelected()
+	if err != nil {
 		// Skipping would let a mistyped command pass without running its test.
-		panic("MERIDIAN_TIER is " + name + "; it can be gate or long")
+		panic(err)
 	}
+	return selected && !testing.Short()
 }
 
 // Long leaves the test to the long tier. reason says why it cannot be in the gate.

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // A runner runs go test with one set of flags, in the root of a module.
@@ -25,14 +27,17 @@ func newRunner(flags []string, out io.Writer) (*runner, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &runner{module: strings.TrimSpace(module), flags: flags, form: gateForm, out: out}
 
-	switch tier := os.Getenv("MERIDIAN_TIER"); {
-	case tier != "" && tier != "gate" && tier != "long":
-		return nil, fmt.Errorf("MERIDIAN_TIER is %q; it can be gate or long", tier)
+	isLong, err := tier.IsLongSelected()
+	if err != nil {
+		return nil, err
+	}
+
+	r := &runner{module: strings.TrimSpace(module), flags: flags, form: gateForm, out: out}
+	switch {
 	case slices.Contains(flags, "-short"):
 		r.form = quickForm
-	case tier == "long":
+	case isLong:
 		r.form = longForm
 	}
 	return r, nil
