@@ -73,7 +73,7 @@ func (r *runner) collect(stream io.Reader) ([]result, error) {
 		}
 		p := packages[e.Package]
 		p.add(e)
-		r.showProgress(e)
+		r.showProgress(p, e)
 
 		if e.Test == "" && e.ends() {
 			p.output.WriteString(builds[e.FailedBuild])
@@ -111,7 +111,7 @@ func (p *packageRun) add(e event) {
 }
 
 // showProgress prints a line for each package, and for each test that failed or took long. With -v, it prints all output.
-func (r *runner) showProgress(e event) {
+func (r *runner) showProgress(p *packageRun, e event) {
 	isVerdict := strings.HasPrefix(e.Output, "ok  \t") || strings.HasPrefix(e.Output, "FAIL\t")
 	isFailure := outcome(e.Action) == failed && e.Test == topLevel(e.Test)
 
@@ -120,6 +120,20 @@ func (r *runner) showProgress(e event) {
 		fmt.Fprint(r.out, e.Output)
 	case e.Test != "" && e.ends() && (isFailure || e.Elapsed >= progressSeconds):
 		fmt.Fprintf(r.out, "--- %s: %s (%.2fs)\n", strings.ToUpper(e.Action), e.Test, e.Elapsed)
+		if isFailure {
+			r.showCause(p.failuresOf(e.Test))
+		}
+	}
+}
+
+// showCause prints the first error of a failed test and its subtests, so that nobody has to wait for the end of the run.
+func (r *runner) showCause(family []*testRun) {
+	for _, test := range family {
+		if errors := r.errorsOf(test); len(errors) > 0 {
+			first := errors[0]
+			fmt.Fprint(r.out, r.relative(fmt.Sprintf("    %s:%d: %s\n", first.file, first.line, first.text)))
+			return
+		}
 	}
 }
 

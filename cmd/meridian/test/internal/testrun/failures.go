@@ -58,12 +58,11 @@ func (r *runner) onlyTimedOut(family []*testRun) bool {
 	}
 
 	for _, test := range family {
-		output := test.output.String()
-		if crash.MatchString(output) {
+		if crash.MatchString(test.output.String()) {
 			return false
 		}
 
-		errors := slices.DeleteFunc(messagesOf(output), r.isLog)
+		errors := r.errorsOf(test)
 		if slices.ContainsFunc(errors, func(m message) bool { return !isTimeout(m.text, test.seconds) }) {
 			return false
 		}
@@ -74,6 +73,11 @@ func (r *runner) onlyTimedOut(family []*testRun) bool {
 		}
 	}
 	return true
+}
+
+// errorsOf returns the messages with which a test has failed.
+func (r *runner) errorsOf(test *testRun) []message {
+	return slices.DeleteFunc(messagesOf(test.output.String()), r.isLog)
 }
 
 // isLog reports whether m comes from a call of Log or Logf. The output of go test does not tell those from errors, so it

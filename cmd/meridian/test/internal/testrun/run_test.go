@@ -69,6 +69,7 @@ func TestOnlyTimeoutsAreRepeated(t *testing.T) {
 	}
 
 	wantInOrder(t, out,
+		"--- FAIL: TestWrongResult ", "TTL = 1, want 2", "--- FAIL: TestWrongError ",
 		"Flaky: nodes TestTimeout passed", "three voters: not within",
 		"Failed: nodes TestAlwaysTimesOut", "Repeated alone, it failed again",
 		"Failed: nodes TestWrongResult\n", "TTL = 1, want 2",
