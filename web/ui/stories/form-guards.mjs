@@ -23,7 +23,6 @@ const monitors = [
 
 export default {
   title: 'forms keep unsaved work, never overwrite, and respect roles and review rules',
-  long: 'takes most of a minute to try each guard of the forms',
   fresh: true,
   order: 20,
   async run(s) {

@@ -4,7 +4,6 @@ import { forms } from './lib/forms.mjs'
 
 export default {
   title: 'edits of servers respect owners, roles and review rules, and cope with hostnames and long lists',
-  long: 'needs its own demo, with a pool of 200 servers',
   fresh: true,
   variants: true,
   order: 22,

@@ -4,7 +4,6 @@ import { forms } from './lib/forms.mjs'
 
 export default {
   title: 'a team with scopes publishes a checked name, and nobody loses the pager unawares',
-  long: 'waits in its own demo for a new service to be probed',
   fresh: true,
   async run(s) {
     const scopes = ['service/*.shop.example.com', 'pool/shop-*', 'monitor/shop-*']
