@@ -62,9 +62,7 @@ func (m *fakeSystemd) start(c *harness.Cluster, p *harness.Process, listening ..
 	}
 
 	if p.Log == nil {
-		if p.Log, err = os.Create(filepath.Join(c.Dir, p.Name+".log")); err != nil {
-			m.t.Fatal(err)
-		}
+		p.CreateLog(m.t, c.Dir)
 	}
 
 	files := slices.Concat(listening, m.stored)

@@ -94,9 +94,7 @@ func (c *Cluster) Start(i int) {
 	}
 
 	if p.Log == nil {
-		if p.Log, err = os.Create(filepath.Join(c.Dir, p.Name+".log")); err != nil {
-			c.T.Fatal(err)
-		}
+		p.CreateLog(c.T, c.Dir)
 	}
 
 	p.Cmd = p.NS.Command(file, "serve", "--config", p.ConfigFile)
@@ -125,28 +123,19 @@ func (c *Cluster) Start(i int) {
 	}
 }
 
-// KillAll kills the nodes, and fails the test if one of them has crashed. If the test has failed, it prints their logs.
+// KillAll kills the nodes, and prints their logs if the test has failed.
 func (c *Cluster) KillAll() {
-	logs := map[*Process][]byte{}
 	for _, p := range c.Nodes {
 		p.Kill()
-		if p.Log != nil {
-			logs[p], _ = os.ReadFile(p.Log.Name()) // it may be a pipe
-		}
-
-		if err := p.checkCrash(logs[p]); err != nil {
-			c.T.Error(err)
-		}
-	}
-
-	for _, p := range c.Nodes {
 		if !c.T.Failed() || p.Log == nil {
 			continue
 		}
-		c.T.Logf("log of %s:\n%s", p.Name, Tail(logs[p], 6000))
+
+		log, _ := os.ReadFile(p.Log.Name())
+		c.T.Logf("log of %s:\n%s", p.Name, Tail(log, 6000))
 
 		// Some tests make a node exit. In one that has failed anyway, the error prevents a repetition.
-		if err := p.checkExit(logs[p]); err != nil {
+		if err := p.checkExit(log); err != nil {
 			c.T.Error(err)
 		}
 	}

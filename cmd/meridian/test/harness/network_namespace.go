@@ -135,7 +135,7 @@ func (n *Namespace) MustRun(args ...string) {
 	}
 }
 
-// Start runs a daemon in the namespace until the test ends.
+// Start runs a daemon in the namespace until the test ends. If it is Meridian, a crash fails the test.
 func (n *Namespace) Start(env []string, args ...string) {
 	n.t.Helper()
 	cmd := n.Command(args...)
@@ -155,8 +155,13 @@ func (n *Namespace) Start(env []string, args ...string) {
 	n.t.Cleanup(func() {
 		StopProcess(cmd)
 		log.Close()
+
+		text, _ := os.ReadFile(log.Name())
+		if crash := findCrash(text, false); crash != nil && filepath.Base(args[0]) == "meridian" {
+			n.t.Errorf("the node in %s crashed:\n%s", n.Name, crash)
+		}
+
 		if n.t.Failed() {
-			text, _ := os.ReadFile(log.Name())
 			n.t.Logf("log of %s:\n%s", args[0], Tail(text, 2000))
 		}
 	})

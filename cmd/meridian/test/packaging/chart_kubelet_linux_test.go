@@ -182,9 +182,7 @@ func (k *kubelet) install(release manifests, name string) {
 		p.container = set.Spec.Template.Spec.Containers[0]
 		p.hostname = fmt.Sprintf("%s.%s.%s.svc.cluster.local", p.Name, set.Spec.ServiceName, set.Metadata.Namespace)
 		p.DataDir = filepath.Join(k.Dir, p.Name)
-		var err error
-		p.Log, err = os.Create(p.DataDir + ".log")
-		k.Must(err)
+		p.CreateLog(k.T, k.Dir)
 		k.pods, k.Nodes = append(k.pods, p), append(k.Nodes, p.Process)
 	}
 }
