@@ -23,6 +23,7 @@ func TestFaultVersionsAreMixed(t *testing.T) {
 }
 
 func testMixedVersions(t *testing.T, old string) {
+	t.Parallel() // every release is built before any of these goes on
 	f := newFaultCluster(t, 3, old)
 	f.forceLogCompaction()
 	f.writeHistory()
