@@ -10,7 +10,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/secrets"
@@ -72,7 +71,6 @@ func startAgent(t *testing.T, cfg Config, token string) (stop func()) {
 
 // A node and an agent that miss two whole rekeys catch up without a token, and the node can read its secrets throughout.
 func TestRekeyWithoutSomeMembers(t *testing.T) {
-	tier.Long(t, "takes half a minute; TestRekeyShutsOutAnOldDisk is in the gate")
 	t.Parallel()
 	nodes, cfgs, stops := startThreeNodes(t)
 	n1 := nodes[0]
@@ -159,7 +157,6 @@ func TestRekeyShutsOutAnOldDisk(t *testing.T) {
 
 // The survivor of a majority that was lost during a rekey finishes it, and the others can still return.
 func TestRecoverDuringRekey(t *testing.T) {
-	tier.Long(t, "a rarer case of TestRecoverOneOfThree, and as slow")
 	t.Parallel()
 	nodes, cfgs, stops := startThreeNodes(t)
 	putSecret(t, nodes, "db")
@@ -183,7 +180,6 @@ func TestRecoverDuringRekey(t *testing.T) {
 
 // A node that was off while all the others were replaced catches up without a token.
 func TestAllKnownNodesAreReplaced(t *testing.T) {
-	tier.Long(t, "replaces every node in turn, which takes half a minute")
 	t.Parallel()
 	nodes, cfgs, stops := startThreeNodes(t)
 	stops[2]()

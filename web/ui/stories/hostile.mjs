@@ -12,7 +12,6 @@ const all = payloads.join(' ')
 
 export default {
   title: 'stored texts that would be scripts execute nothing', fresh: true, order: 20,
-  long: 'visits every page with hostile texts, in its own demo',
   async run(s) {
     const taken = {}
     const give = async (what, method, path, body, options) => {
