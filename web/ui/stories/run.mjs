@@ -15,7 +15,7 @@ if (process.platform === 'linux' && process.getuid() === 0 && !process.env.STORI
 }
 
 const { chromium } = await import('playwright-core')
-const { runWithRepeat } = await import('./lib/repeat.mjs')
+const { findCrash, runWithRepeat } = await import('./lib/repeat.mjs')
 const { Results } = await import('./lib/results.mjs')
 const { Story } = await import('./lib/story.mjs')
 const { runsOf, variants } = await import('./lib/variants.mjs')
@@ -83,6 +83,9 @@ async function attempt(s, again) {
   }
   if (interrupted) await new Promise(() => {}) // the signal's handler ends the process, and this is no result
   const seconds = (Date.now() - from) / 1000
+  const logs = world.logs.map((l) => readFileSync(l, 'utf8'))
+  const crash = logs.map(findCrash).find(Boolean)
+  if (crash) error ??= new Error(`a node crashed: ${crash}`)
   const outcome = error || story.findings.length > 0 ? 'fail' : story.skipped ? 'skip' : 'pass'
   const line = `${{ pass: 'ok  ', skip: 'skip', fail: 'FAIL' }[outcome]}  ${s.name}: ${s.title} (${seconds.toFixed(1)} s)`
   const notes = story.notes.map((n) => `    ${n}`)
@@ -90,13 +93,12 @@ async function attempt(s, again) {
   let result = { outcome, seconds, output: story.skipped }
   if (outcome === 'fail') {
     const pictures = await story.pictures()
-    const logs = world.logs.map((l) => readFileSync(l, 'utf8'))
     const lines = [line]
     if (error) lines.push(`    at: ${story.at}\n    ${tell(error)}`)
     for (const f of story.findings) lines.push(`    found: ${f}`)
     for (const p of pictures) lines.push(`    picture: ${p}`)
     for (const [i, l] of world.logs.entries()) lines.push(`    log of ${l}:\n${tail(logs[i])}`)
-    result = { outcome, seconds, output: `${[...lines, ...notes].join('\n')}\n`, error, started: true, died: world.died?.(), findings: [...story.findings], logs }
+    result = { outcome, seconds, output: `${[...lines, ...notes].join('\n')}\n`, error, started: true, died: world.died(), findings: [...story.findings], logs }
   }
   await story.close()
   if (error || s.fresh) await leave() // what it left behind is nobody else's

@@ -1,8 +1,11 @@
 // Decides whether a failed story gets a second attempt. A slow machine or a busy port earns one; a fault never does.
 
 // Go's own reports, and the panics that a node recovers from and logs. A pool's "panic mode" is not among them.
-const crash = /^panic: |^fatal error: |\bpanicked\b|\bpanic=|"panic":|WARNING: DATA RACE/m
+const crash = /^panic: |^fatal error: |^SIG[A-Z]+: |\bpanicked\b|\bpanic=|"panic":|WARNING: DATA RACE/
 const busyPort = /address already in use/
+
+/** Returns the first line of a node's log that shows a crash, if there is one. */
+export const findCrash = (log) => log.split('\n').find((line) => crash.test(line))
 
 /**
  * Says whether an attempt may be repeated. `started` is false if its world did not start, `died` is true if the world
@@ -10,7 +13,7 @@ const busyPort = /address already in use/
  */
 export function mayRepeat({ error, started, died, findings, logs }) {
   if (!error || died || findings.length > 0) return false
-  if (logs.some((log) => crash.test(log))) return false
+  if (logs.some(findCrash)) return false
 
   // Playwright's waits throw a TimeoutError, and `until` sets timedOut.
   if (error.name === 'TimeoutError' || error.timedOut) return true

@@ -51,6 +51,7 @@ describe('mayRepeat', () => {
     ['a node logged a panic as JSON', { logs: ['{"level":"ERROR","panic":"nil map"}'] }],
     ['the compiler panicked', { logs: ['err="the compiler panicked, which is a bug"'] }],
     ['the runtime gave up', { logs: ['fatal error: concurrent map writes'] }],
+    ['a signal crashed a node', { logs: ['ready\nSIGSEGV: segmentation violation\n'] }],
     ['there was a data race', { logs: ['WARNING: DATA RACE'] }],
     ['a panic came with the busy port', { started: false, error: earlyExit, logs: [busyLog, 'panic: nil map'] }],
   ])('does not repeat if %s', (_, changes) => {

@@ -22,7 +22,7 @@ function run(args, log) {
   const p = spawn(bin, args, { stdio: ['ignore', fd, fd], env: { ...process.env, MERIDIAN_TOKEN: token } })
   closeSync(fd)
   const over = new Promise((done) => p.once('exit', done))
-  return { signal: (name) => p.kill(name), alive: () => p.exitCode === null && p.signalCode === null, kill: async (signal = 'SIGTERM') => { p.kill(signal); await over } }
+  return { signal: (name) => p.kill(name), alive: () => p.exitCode === null && p.signalCode === null, gaveUp: () => p.exitCode > 0, kill: async (signal = 'SIGTERM') => { p.kill(signal); await over } }
 }
 
 /** A call of the API as no page makes it: by token, with its status and body. */
@@ -108,7 +108,7 @@ export async function cluster({ empty } = {}) {
     await stop()
     throw err
   }
-  return { kind: 'cluster', addr: at, addrs: nodes.map((n) => n.addr), logs: nodes.map((n) => n.log), nodes, backends, stop }
+  return { kind: 'cluster', addr: at, addrs: nodes.map((n) => n.addr), logs: nodes.map((n) => n.log), nodes, backends, stop, died: () => nodes.some((n) => n.process.gaveUp()) }
 }
 
 /** Three nodes with a zone, but no services. */
