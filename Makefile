@@ -109,7 +109,7 @@ MODULE = github.com/meridian-gtm/meridian
 # The tests of BLACK_BOX start the built program. Those of WITH_NODES start that, nodes in their own process, or other
 # servers. The quick suite runs only a part of SHORTENED.
 BLACK_BOX = $(filter ./cmd/meridian/test/%,$(call mentioning,harness\.Main))
-WITH_NODES = $(call mentioning,(harness|peertest)\.[A-Z])
+WITH_NODES = ./raftstore ./dnsserver ./cmd/meridian/node $(call mentioning,(harness|peertest)\.[A-Z])
 SHORTENED = $(call mentioning,testing\.Short|(tier|harness|peertest)\.[A-Z]) $(PROVIDER)
 PROVIDER = ./cmd/terraform-provider-meridian
 
