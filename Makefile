@@ -155,11 +155,11 @@ test-long: ## the gate: in full, what the quick suite skips or shortens, except 
 test-black-box: compile-black-box ## the gate: the tests that start the built program
 	@$(call run_tests,$(BLACK_BOX))
 
-test-race: ## the gate: raftstore, dnsserver, probes and the node in full, with the race detector if you have a C compiler
+test-race: ## the gate: raftstore, dnsserver, probes and the node, with the race detector if you have a C compiler
 	@$(if $(RACE),,echo 'Skipped: the race detector, because there is no C compiler.')
 	@$(WITH_RACE) $(call run_tests,$(RACED)) $(RACE)
 
-test-all: peers ## every Go test of both tiers: the quick suite, and the next three targets; takes hours
+test-all: peers ## the quick suite and the next three targets, which is most of .ci/run all; takes hours
 	@$(MAKE) --no-print-directory -k test test-slow test-slow-black-box test-slow-race
 
 test-slow: ## the long tier: every test that does not start the built program

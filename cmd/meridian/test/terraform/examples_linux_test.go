@@ -21,7 +21,7 @@ import (
 )
 
 // TestDocsExamples writes each example of the configuration in docs/ as HCL, in the example's own spelling. It must
-// apply, then plan empty, and be destroyed. The short form tries a few pages.
+// apply, then plan empty, and be destroyed.
 //
 // The examples name hosts and webhooks, so the cluster runs in a network namespace without a route.
 func TestDocsExamples(t *testing.T) {

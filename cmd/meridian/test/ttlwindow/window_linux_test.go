@@ -17,7 +17,7 @@ import (
 
 // These tests check the guarantee of a TTL window on five nodes behind three kinds of resolver. After the window, no
 // client of a resolver that honors TTLs reaches a drained or failed region, and the window is no longer than necessary.
-// `make e2e` repeats them; a release needs MERIDIAN_E2E_RUNS=100.
+// `make e2e` repeats them, as often as MERIDIAN_E2E_RUNS says.
 
 const (
 	// maxPadding is the longest that a window may outlast its last client, if a resolver fetched within recentFetch
