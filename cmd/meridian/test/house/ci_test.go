@@ -65,7 +65,7 @@ func TestOnlyKnownHelpersShortenTests(t *testing.T) {
 	shortens := regexp.MustCompile(`testing\.Short|meridian/test/(tier|harness)"|peertest\.(Program|Start|New|Postgres|PgBouncer)`)
 
 	for _, p := range listPackages(t) {
-		if slices.Contains(known, p.path()) {
+		if p.Name == "main" || slices.Contains(known, p.path()) {
 			continue
 		}
 

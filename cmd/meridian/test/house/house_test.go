@@ -20,8 +20,8 @@ const module = "github.com/meridian-gtm/meridian/"
 
 // listedPackage is one package in the output of `go list -json`.
 type listedPackage struct {
-	ImportPath, Doc, Dir string
-	Imports              []string
+	ImportPath, Name, Doc, Dir string
+	Imports                    []string
 }
 
 // path returns the import path relative to the module.
@@ -30,7 +30,7 @@ func (p listedPackage) path() string { return strings.TrimPrefix(p.ImportPath, m
 // listPackages returns every package of the module.
 func listPackages(t *testing.T) []listedPackage {
 	t.Helper()
-	cmd := exec.Command("go", "list", "-json=ImportPath,Doc,Dir,Imports", "./...")
+	cmd := exec.Command("go", "list", "-json=ImportPath,Name,Doc,Dir,Imports", "./...")
 	cmd.Dir = root
 
 	out, err := cmd.Output()
