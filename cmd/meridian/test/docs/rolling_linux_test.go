@@ -3,6 +3,8 @@ package docs
 import (
 	"bufio"
 	"context"
+	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -17,6 +19,16 @@ func TestRollingDeploymentLiftsItsDrain(t *testing.T) {
 	t.Parallel()
 	c := harness.NewCluster(t)
 	c.StartAndConfigure("interval: 2s, timeout: 1900ms, confirm: 200ms, fall: 3, rise: 2", 3600)
+
+	// Under nohup or in the background, the shell would inherit ignored signals, which it cannot trap. A signal that this
+	// process catches has its default action in a child.
+	caught := make(chan os.Signal, 1)
+	defer signal.Stop(caught)
+	for _, s := range []os.Signal{syscall.SIGHUP, syscall.SIGINT} {
+		if signal.Ignored(s) {
+			signal.Notify(caught, s)
+		}
+	}
 
 	for _, way := range []struct {
 		shell, timeout string
