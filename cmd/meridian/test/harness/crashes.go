@@ -15,8 +15,8 @@ var (
 	panicReport = regexp.MustCompile(`(?m)^panic: (.*\n){1,30}`)
 )
 
-// CreateLog creates the node's log in dir. The test fails if that shows a crash in the end, because the other nodes of a
-// cluster hide one from most tests.
+// CreateLog creates the node's log in dir. When the test ends, a crash in the log fails it. Most tests would not notice
+// one themselves, because the other nodes take over.
 func (p *Process) CreateLog(t *testing.T, dir string) {
 	t.Helper()
 	log, err := os.Create(filepath.Join(dir, p.Name+".log"))
@@ -26,15 +26,27 @@ func (p *Process) CreateLog(t *testing.T, dir string) {
 	p.Log = log
 
 	t.Cleanup(func() {
-		text, _ := os.ReadFile(log.Name())
-		if crash := findCrash(text, p.DataLimit > 0); crash != nil {
-			t.Errorf("%s crashed:\n%s", p.Name, crash)
+		if err := checkLog(log.Name(), p.DataLimit > 0); err != nil {
+			t.Errorf("%s: %v", p.Name, err)
 		}
 	})
 }
 
-// findCrash returns the report of a crash in a node's log, or nil. The runtime fails in many ways when it lacks memory, so
-// only panics count if the test has limited that.
+// checkLog returns an error if a node's log shows a crash, or cannot be read.
+func checkLog(file string, memoryIsLimited bool) error {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return fmt.Errorf("cannot tell whether the node crashed: %w", err)
+	}
+
+	if crash := findCrash(text, memoryIsLimited); crash != nil {
+		return fmt.Errorf("the node crashed:\n%s", crash)
+	}
+	return nil
+}
+
+// findCrash returns the report of a crash in a node's log, or nil. If the test limits the node's memory, only panics count,
+// because the runtime fails in many ways when memory runs out.
 func findCrash(log []byte, memoryIsLimited bool) []byte {
 	if memoryIsLimited {
 		return panicReport.Find(log)

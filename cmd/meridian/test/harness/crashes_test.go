@@ -1,6 +1,17 @@
 package harness
 
-import "testing"
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"testing"
+)
+
+func TestMissingLogIsAnError(t *testing.T) {
+	if err := checkLog(filepath.Join(t.TempDir(), "ns1.log"), false); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("error = %v, want %v", err, fs.ErrNotExist)
+	}
+}
 
 func TestFindCrash(t *testing.T) {
 	const started = "level=INFO msg=started\n"

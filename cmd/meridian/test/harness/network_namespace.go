@@ -156,12 +156,14 @@ func (n *Namespace) Start(env []string, args ...string) {
 		StopProcess(cmd)
 		log.Close()
 
-		text, _ := os.ReadFile(log.Name())
-		if crash := findCrash(text, false); crash != nil && filepath.Base(args[0]) == "meridian" {
-			n.t.Errorf("the node in %s crashed:\n%s", n.Name, crash)
+		if filepath.Base(args[0]) == "meridian" {
+			if err := checkLog(log.Name(), false); err != nil {
+				n.t.Errorf("%s: %v", n.Name, err)
+			}
 		}
 
 		if n.t.Failed() {
+			text, _ := os.ReadFile(log.Name())
 			n.t.Logf("log of %s:\n%s", args[0], Tail(text, 2000))
 		}
 	})
