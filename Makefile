@@ -169,7 +169,7 @@ FOLDERS ?= $(notdir $(BLACK_BOX))
 test-slow-black-box: compile-black-box ## the long tier: the tests that start the built program, or only those in FOLDERS, as in FOLDERS='e2e docs'
 	@$(LONG) $(call black_box,$(FOLDERS)) -timeout 180m
 
-# The tests of policy nearly only compute, which the race detector makes ten times slower, so it gets their short forms.
+# The tests of policy are mostly computation, which the race detector makes ten times slower, so they run with -short.
 SLOW_RACED = $(filter-out $(BLACK_BOX),$(sort $(RACED) $(WITH_GOROUTINES)))
 
 test-slow-race: ## the long tier: the race detector on every package that starts goroutines
