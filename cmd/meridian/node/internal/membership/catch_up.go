@@ -3,6 +3,7 @@ package membership
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"sync"
@@ -353,6 +354,11 @@ func (m *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, e
 	if err := m.Peers.Call(ctx, addr, "status", struct{}{}, &reply); err != nil {
 		m.CheckRemoved(err, addr)
 		return p, err
+	}
+
+	// A node lists itself among the others until it has loaded its ID, and may have moved to another's address.
+	if reply.ID == m.ID.Get() {
+		return p, fmt.Errorf("the node at %s is this node itself", addr)
 	}
 	if reply.Applied == 0 {
 		return p, errors.New("cannot tell whether this node is up to date by comparing it with another node, because that node has no cluster data yet")

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -119,4 +120,28 @@ func formatDelay(d time.Duration) string {
 		return "never"
 	}
 	return fmt.Sprint(d)
+}
+
+// newCatchingUp returns the manager of the node "self" at index 50, whose calls get reply.
+func newCatchingUp(reply policy.MemberStatus) *Manager {
+	stored := policy.NewState()
+	stored.Epoch, stored.Index = 1, 50
+
+	m := &Manager{Deps: Deps{ID: new(ID), State: func() *policy.State { return stored }}}
+	m.ID.Set("self")
+	m.Peers = &rpc.Client{Call: func(_ context.Context, _, _ string, _, out any) error {
+		*out.(*rpc.StatusReply) = rpc.StatusReply{MemberStatus: reply}
+		return nil
+	}}
+	return m
+}
+
+// A node that took its own reply for another's would conclude that it has missed nothing.
+func TestStartingNodeIgnoresItsOwnReply(t *testing.T) {
+	for id, counts := range map[string]bool{"self": false, "other": true} {
+		m := newCatchingUp(policy.MemberStatus{Member: policy.Member{ID: id}, Applied: 50})
+		if _, err := m.fetchProgress(t.Context(), "127.0.0.1:7000"); (err == nil) != counts {
+			t.Errorf("the reply of %q counts: %v, want %v (%v)", id, err == nil, counts, err)
+		}
+	}
 }
