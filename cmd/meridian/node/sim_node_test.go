@@ -41,15 +41,9 @@ type simNode struct {
 	cancel context.CancelFunc
 	ended  chan struct{}
 
-	mu      sync.Mutex
-	begun   bool // it may serve
-	answers []simAnswer
-}
-
-// simAnswer records when a node started to serve a position.
-type simAnswer struct {
-	at    policy.Position
-	since time.Time
+	mu     sync.Mutex
+	begun  bool            // it may serve
+	served policy.Position // zero until it serves
 }
 
 func simRead(dir, name string) string {
@@ -261,15 +255,14 @@ func (n *simNode) answer() {
 	defer n.mu.Unlock()
 
 	s := n.state()
-	last := len(n.answers) - 1
-	if !n.begun || s.Index == 0 || n.removed.Load() || n.port.up.Err() != nil || (last >= 0 && n.answers[last].at == s.Position()) {
+	if !n.begun || s.Index == 0 || n.removed.Load() || n.port.up.Err() != nil || n.served == s.Position() {
 		return
 	}
-	if last < 0 && n.journal.Initial == nil && s.Index < n.least {
+	if n.served.Index == 0 && n.journal.Initial == nil && s.Index < n.least {
 		n.m.w.violation("%s is new, and begins to answer by change %d; %d was acknowledged when it started", n.m.name, s.Index, n.least)
 	}
 
-	n.answers = append(n.answers, simAnswer{s.Position(), time.Now()})
+	n.served = s.Position()
 	n.m.w.ledger.checkServed(n.m, s)
 }
 
@@ -277,16 +270,7 @@ func (n *simNode) answer() {
 func (n *simNode) servedIndex() uint64 {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if len(n.answers) == 0 {
-		return 0
-	}
-	return n.answers[len(n.answers)-1].at.Index
-}
-
-// simProgress is a node's position, and how long it has been ahead of the caller.
-type simProgress struct {
-	At     policy.Position
-	Beyond time.Duration
+	return n.served.Index
 }
 
 func (n *simNode) handleProgress(_ context.Context, _ string, body []byte) ([]byte, error) {
@@ -295,7 +279,7 @@ func (n *simNode) handleProgress(_ context.Context, _ string, body []byte) ([]by
 		return nil, err
 	}
 
-	p := simProgress{At: n.state().Position()}
+	p := membership.Progress{At: n.state().Position()}
 	if p.At.Index == 0 {
 		return nil, apierr.Errorf(apierr.Unavailable, "it has no state yet")
 	}
@@ -303,9 +287,7 @@ func (n *simNode) handleProgress(_ context.Context, _ string, body []byte) ([]by
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
-	if i := slices.IndexFunc(n.answers, func(a simAnswer) bool { return from.Before(a.at) }); i >= 0 {
-		p.Beyond = time.Since(n.answers[i].since)
-	}
+	p.ServesNewer = from.Before(n.served)
 	return json.Marshal(p)
 }
 
@@ -321,9 +303,9 @@ func (n *simNode) fetchProgress(ctx context.Context, addr string) (membership.Pr
 		return membership.Progress{}, err
 	}
 
-	var p simProgress
+	var p membership.Progress
 	err = json.Unmarshal(reply, &p)
-	return membership.Progress{At: p.At, AheadFor: p.Beyond}, err
+	return p, err
 }
 
 // runCatchUp runs the product's catch-up logic on the simulated node, as the membership manager does.

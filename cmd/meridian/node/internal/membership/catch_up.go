@@ -19,12 +19,12 @@ import (
 // delivers those in order, and serving each intermediate state would send clients to addresses that were retired long
 // ago. So the node asks the others for their position, and publishes nothing new until it has reached it.
 //
-// It serves the state on its disk if no other node responds, and also if catching up stalls or takes too long. If
-// that state was current a moment ago it does so early, so that a rolling restart with a leaderless gap does not silence
-// every node. A node that was cut off catches up in the same way once it has a leader again, and keeps serving meanwhile.
+// If that takes over a second, it serves the state on its disk, so that a restart of all nodes does not silence them until
+// they have a leader. It waits longer if another node serves a newer state, because resolvers then get better answers
+// there. A node that was cut off catches up in the same way once it has a leader again, and keeps serving meanwhile.
 const (
-	serveStoredAfter = time.Second            // until the stored state is served, unless a peer shows it to be stale
-	serveStaleAfter  = 10 * time.Second       // until it is served, unless the node advances; also how long a state must lag to be stale
+	serveStoredAfter = time.Second            // until the stored state is served, unless a peer serves a newer one
+	serveStaleAfter  = 10 * time.Second       // until it is served, unless the node advances
 	serveAnywayAfter = time.Minute            // until it is served in any case
 	maxCaughtUpLag   = time.Second            // a node that lags by no more than this has caught up
 	stuckAfter       = 5 * time.Second        // without progress; the peer that was ahead may be gone, so ask again
@@ -53,14 +53,14 @@ type CatchUp struct {
 
 // Progress is another node's position in the log.
 type Progress struct {
-	At       policy.Position
-	AheadFor time.Duration // how long it has been ahead of the asking node; 0 if it is not
-	Led      bool          // it has a leader; earlier releases do not say
+	At          policy.Position
+	ServesNewer bool // it serves a newer state than the asking node has stored
+	Led         bool // it has a leader; earlier releases do not say
 }
 
 // catchUpAttempt is the state of one call of CatchUp.Run.
 type catchUpAttempt struct {
-	outdated atomic.Bool               // a peer has shown the stored state to be stale
+	outdated atomic.Bool               // a peer serves a newer state than the stored one
 	advanced atomic.Pointer[time.Time] // when the node last moved towards a peer's position
 	lastWait time.Duration             // how long it last took to reach a peer's position while the gap was shrinking
 	askAgain bool                      // the peers must be asked once more before the node may finish
@@ -90,7 +90,7 @@ func (c *CatchUp) Run(ctx context.Context) {
 	attempt.askAgain = empty
 
 	for !c.Finished() && ctx.Err() == nil {
-		newest, replied := c.furthestPeer(ctx, empty)
+		newest, replied := c.furthestPeer(ctx, &attempt, empty)
 		switch {
 		case replied:
 			lastReply = time.Now()
@@ -144,12 +144,8 @@ func (c *CatchUp) serveStoredLater(ctx context.Context, attempt *catchUpAttempt)
 
 // followPeer waits until this node has reached a peer's position, and reports whether it has then caught up. If it has
 // not, the peers must be asked again.
-func (c *CatchUp) followPeer(ctx context.Context, attempt *catchUpAttempt, newest Progress) (caughtUp bool) {
-	if newest.AheadFor >= serveStaleAfter {
-		attempt.outdated.Store(true)
-	}
-
-	took, reached := c.waitFor(ctx, attempt, newest.At)
+func (c *CatchUp) followPeer(ctx context.Context, attempt *catchUpAttempt, newest policy.Position) (caughtUp bool) {
+	took, reached := c.waitFor(ctx, attempt, newest)
 	if !reached {
 		return false
 	}
@@ -168,9 +164,9 @@ func (c *CatchUp) hearsOnlyLeader(lastReply time.Time) bool {
 	return c.HasLeader() && time.Since(lastReply) > serveStaleAfter && c.Position().Index > 0
 }
 
-// furthestPeer returns the furthest progress among the other nodes, and whether any answered. It waits for a majority,
+// furthestPeer returns the furthest position among the other nodes, and whether any answered. It waits for a majority,
 // counting this node unless it is empty, or for serveStoredAfter.
-func (c *CatchUp) furthestPeer(ctx context.Context, empty bool) (newest Progress, anyReplied bool) {
+func (c *CatchUp) furthestPeer(ctx context.Context, attempt *catchUpAttempt, empty bool) (newest policy.Position, anyReplied bool) {
 	type reply struct {
 		Progress
 		err error
@@ -207,9 +203,11 @@ func (c *CatchUp) furthestPeer(ctx context.Context, empty bool) (newest Progress
 		}
 
 		anyReplied = true
-		newest.AheadFor = max(newest.AheadFor, t.AheadFor)
-		if newest.At.Before(t.At) {
-			newest.At = t.At
+		if newest.Before(t.At) {
+			newest = t.At
+		}
+		if t.ServesNewer {
+			attempt.outdated.Store(true) // now, because the wait for silent nodes can outlast serveStoredAfter
 		}
 
 		needed--
@@ -348,7 +346,7 @@ func (m *Manager) peerAddrs() (list []string) {
 	return slices.DeleteFunc(slices.Compact(list), func(addr string) bool { return addr == m.Config.Cluster.Advertise })
 }
 
-// fetchProgress asks the node at addr for its progress, using only calls that earlier releases also answer.
+// fetchProgress asks the node at addr for its progress.
 func (m *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, err error) {
 	var reply rpc.StatusReply
 	if err := m.Peers.Call(ctx, addr, "status", struct{}{}, &reply); err != nil {
@@ -371,16 +369,7 @@ func (m *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, e
 		p.At.Epoch = local.Epoch
 	}
 
-	if local.Index > 0 && local.Before(p.At) {
-		var next policy.Publication
-		if err := m.Peers.Call(ctx, addr, "settle", rpc.ConfirmRequest{Index: local.Index + 1}, &next); err != nil {
-			return p, err
-		}
-		p.AheadFor = 1
-		if !next.PublishedAt.IsZero() { // zero if it has not published yet
-			p.AheadFor = max(1, reply.At.Sub(next.PublishedAt))
-		}
-	}
-
+	served := policy.Position{Epoch: reply.Published.Epoch, Index: reply.Published.Index} // a local drain makes it no newer
+	p.ServesNewer = local.Before(served)
 	return p, nil
 }

@@ -36,33 +36,35 @@ func TestCatchUp(t *testing.T) {
 		led      bool
 		others   others
 		own      func(time.Duration) uint64
-		beyond   time.Duration // how long the peers that are ahead had been so at the start
+		starting bool // the peers serve nothing yet
 		answers  time.Duration
 		complete time.Duration
 	}{
-		{"the only node", true, false, nil, at(5), 0, 0, 0},
-		{"alone", true, false, others{"a": at(0), "b": at(0)}, at(5), 0, serveStoredAfter, never},
-		{"alone, and the others are silent", true, false, others{"a": at(silent), "b": at(silent)}, at(5), 0, serveStoredAfter, never},
-		{"as far as the others", true, true, others{"a": at(5), "b": at(4)}, at(5), 0, 0, 0},
-		{"one of two is silent", true, true, others{"a": at(silent), "b": at(5)}, at(5), 0, 0, 0},
-		{"two of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(5), "d": at(silent)}, at(5), 0, 0, 0},
-		{"three of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(silent), "d": at(silent)}, at(5), 0, serveStoredAfter, serveStoredAfter},
-		{"a little behind", true, true, others{"a": at(9), "b": at(9)}, until(300*time.Millisecond, 5, 9), time.Hour, 300 * time.Millisecond, 300 * time.Millisecond},
-		{"far behind", true, true, others{"a": at(9), "b": at(9)}, until(25*time.Second, 5, 9), time.Hour, serveStaleAfter, 25 * time.Second},
-		{"far behind, and advancing", true, true, others{"a": at(25), "b": at(25)}, eachSecond, time.Hour, 20 * time.Second, 20 * time.Second},
-		{"very far behind, and advancing", true, true, others{"a": at(305), "b": at(305)}, eachSecond, time.Hour, serveAnywayAfter, 300 * time.Second},
-		{"behind since a moment ago, and there is no leader", true, false, others{"a": at(9), "b": at(9)}, until(8*time.Second, 5, 9), time.Second, serveStoredAfter, 8 * time.Second},
-		{"who was ahead is gone", true, true, others{"a": until(time.Second, 100, 9)}, at(9), time.Hour, stuckAfter, stuckAfter},
-		{"new", false, true, others{"a": at(9000)}, func(d time.Duration) uint64 { return uint64(d / time.Millisecond) }, 0, 9 * time.Second, 9 * time.Second},
+		{"the only node", true, false, nil, at(5), false, 0, 0},
+		{"alone", true, false, others{"a": at(0), "b": at(0)}, at(5), false, serveStoredAfter, never},
+		{"alone, and the others are silent", true, false, others{"a": at(silent), "b": at(silent)}, at(5), false, serveStoredAfter, never},
+		{"as far as the others", true, true, others{"a": at(5), "b": at(4)}, at(5), false, 0, 0},
+		{"one of two is silent", true, true, others{"a": at(silent), "b": at(5)}, at(5), false, 0, 0},
+		{"two of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(5), "d": at(silent)}, at(5), false, 0, 0},
+		{"three of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(silent), "d": at(silent)}, at(5), false, serveStoredAfter, serveStoredAfter},
+		{"a little behind", true, true, others{"a": at(9), "b": at(9)}, until(300*time.Millisecond, 5, 9), false, 300 * time.Millisecond, 300 * time.Millisecond},
+		{"far behind", true, true, others{"a": at(9), "b": at(9)}, until(25*time.Second, 5, 9), false, serveStaleAfter, 25 * time.Second},
+		{"far behind, and advancing", true, true, others{"a": at(25), "b": at(25)}, eachSecond, false, 20 * time.Second, 20 * time.Second},
+		{"very far behind, and advancing", true, true, others{"a": at(305), "b": at(305)}, eachSecond, false, serveAnywayAfter, 300 * time.Second},
+		{"behind during an election", true, false, others{"a": at(9), "b": at(0)}, until(3*time.Second, 5, 9), false, 3 * time.Second, 3 * time.Second},
+		{"behind, and three of four are silent", true, false, others{"a": at(silent), "b": at(9), "c": at(silent), "d": at(silent)}, at(5), false, serveStaleAfter, never},
+		{"behind, and the others are starting too", true, false, others{"a": at(9), "b": at(9)}, until(8*time.Second, 5, 9), true, serveStoredAfter, 8 * time.Second},
+		{"who was ahead is gone", true, true, others{"a": until(time.Second, 100, 9)}, at(9), false, stuckAfter, stuckAfter},
+		{"new", false, true, others{"a": at(9000)}, func(d time.Duration) uint64 { return uint64(d / time.Millisecond) }, false, 9 * time.Second, 9 * time.Second},
 		{"new, and much is written", false, true, others{"a": func(d time.Duration) uint64 { return 9000 + uint64(d/(2*time.Millisecond)) }},
-			func(d time.Duration) uint64 { return uint64(d / time.Millisecond) }, 0, 17400 * time.Millisecond, 17400 * time.Millisecond},
+			func(d time.Duration) uint64 { return uint64(d / time.Millisecond) }, false, 17400 * time.Millisecond, 17400 * time.Millisecond},
 		{"new and slower than what is written", false, true, others{"a": func(d time.Duration) uint64 { return 1000 + uint64(d/time.Millisecond) }},
-			func(d time.Duration) uint64 { return uint64(d / (2 * time.Millisecond)) }, 0, 6 * time.Second, 6 * time.Second},
+			func(d time.Duration) uint64 { return uint64(d / (2 * time.Millisecond)) }, false, 6 * time.Second, 6 * time.Second},
 		{"new, and only a minority answers at first", false, true, others{"a": at(5), "b": until(time.Second, 0, 9), "c": until(time.Second, 0, 9)},
-			func(d time.Duration) uint64 { return uint64(d / (200 * time.Millisecond)) }, 0, 1800 * time.Millisecond, 1800 * time.Millisecond},
-		{"new, and two of four are silent", false, true, others{"a": at(silent), "b": at(5), "c": at(5), "d": at(silent)}, until(time.Millisecond, 0, 5), 0, 2 * serveStoredAfter, 2 * serveStoredAfter},
-		{"new and alone", false, false, others{"a": at(0)}, at(5), 0, never, never},
-		{"new, and it reaches nobody", false, true, others{"a": at(0)}, at(5), 0, serveStaleAfter, serveStaleAfter},
+			func(d time.Duration) uint64 { return uint64(d / (200 * time.Millisecond)) }, false, 1800 * time.Millisecond, 1800 * time.Millisecond},
+		{"new, and two of four are silent", false, true, others{"a": at(silent), "b": at(5), "c": at(5), "d": at(silent)}, until(time.Millisecond, 0, 5), false, 2 * serveStoredAfter, 2 * serveStoredAfter},
+		{"new and alone", false, false, others{"a": at(0)}, at(5), false, never, never},
+		{"new, and it reaches nobody", false, true, others{"a": at(0)}, at(5), false, serveStaleAfter, serveStaleAfter},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
@@ -88,11 +90,7 @@ func TestCatchUp(t *testing.T) {
 						return Progress{}, ctx.Err()
 					}
 
-					p := Progress{At: policy.Position{Epoch: 1, Index: index}}
-					if index > c.own(time.Since(began)) {
-						p.AheadFor = c.beyond + time.Since(began)
-					}
-					return p, nil
+					return Progress{At: policy.Position{Epoch: 1, Index: index}, ServesNewer: !c.starting && index > c.own(0)}, nil
 				},
 				Position: func() policy.Position { return policy.Position{Epoch: 1, Index: c.own(time.Since(began))} },
 				Finish: func() {
@@ -142,6 +140,26 @@ func TestStartingNodeIgnoresItsOwnReply(t *testing.T) {
 		m := newCatchingUp(policy.MemberStatus{Member: policy.Member{ID: id}, Applied: 50})
 		if _, err := m.fetchProgress(t.Context(), "127.0.0.1:7000"); (err == nil) != counts {
 			t.Errorf("the reply of %q counts: %v, want %v (%v)", id, err == nil, counts, err)
+		}
+	}
+}
+
+func TestFetchProgressNoticesNewerAnswers(t *testing.T) {
+	for _, c := range []struct {
+		what   string
+		served policy.Position
+		want   bool
+	}{
+		{"a later change", policy.Position{Epoch: 1, Index: 51}, true},
+		{"a recovered cluster", policy.Position{Epoch: 2, Index: 3}, true},
+		{"the same change", policy.Position{Epoch: 1, Index: 50}, false},
+		{"the same change, with a local drain", policy.Position{Epoch: 1, Index: 50, Generation: 1}, false},
+		{"nothing yet", policy.Position{}, false},
+	} {
+		m := newCatchingUp(policy.MemberStatus{Member: policy.Member{ID: "other"}, Applied: 51, Published: c.served})
+		p, err := m.fetchProgress(t.Context(), "127.0.0.1:7000")
+		if err != nil || p.ServesNewer != c.want {
+			t.Errorf("the peer serves %s: ServesNewer is %v, want %v (%v)", c.what, p.ServesNewer, c.want, err)
 		}
 	}
 }
