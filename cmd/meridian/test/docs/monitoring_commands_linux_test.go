@@ -124,7 +124,7 @@ func TestPrometheusWatchesTheDemo(t *testing.T) {
 	t.Parallel()
 	page, _ := monitoringPage(t)
 	s := newPageShell(t, "prometheus", page, harness.Root, "prometheus", "promtool", "dig", "curl")
-	peertest.Start(t, s.command("meridian demo"), os.Interrupt)
+	harness.StartNode(t, s.command("meridian demo"), os.Interrupt)
 	s.run(s.next())
 	peertest.Start(t, s.command(s.next()), os.Interrupt)
 	s.awaitData(`sum(meridian_endpoint_state{state="up"}) == 9`, `min(meridian_node_spare_voters) == 1`)
@@ -187,7 +187,7 @@ func TestDnstapPage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	peertest.Start(t, s.command("meridian serve --config node.yaml"), os.Interrupt)
+	harness.StartNode(t, s.command("meridian serve --config node.yaml"), os.Interrupt)
 	harness.Eventually(t, time.Minute, "the zone is imported", func() error { return s.command("meridian zone import example.com.zone").Run() })
 	s.run("meridian apply -f config.yaml")
 	if _, err := s.get(firstNodeMetrics, ""); err == nil || !strings.HasPrefix(err.Error(), "401") {

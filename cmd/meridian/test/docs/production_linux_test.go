@@ -178,7 +178,7 @@ func (in *internet) setUp(m *machine, line string, flags ...string) {
 	command = "echo " + in.joinToken + " | " + command + " --config node.yaml " + strings.Join(flags, " ")
 	in.joinToken = cmp.Or(in.joinToken, strings.TrimSpace(m.follow(command)))
 
-	m.stop = peertest.Start(in.t, m.command("exec meridian serve --config node.yaml"), os.Interrupt)
+	m.stop = harness.StartNode(in.t, m.command("exec meridian serve --config node.yaml"), os.Interrupt)
 	m.follow("curl -fsS --retry 120 --retry-delay 1 --retry-all-errors http://127.0.0.1:8080/healthz")
 	m.follow(command + " 2>&1 #" + comment)
 }

@@ -139,7 +139,7 @@ func (r *recipe) startCluster() {
 	} else {
 		r.nodes = []string{"127.0.0.1"}
 		r.write("node.yaml", "node: ns1\ndataDir: "+r.dir+"/data\ndns: {listen: [\"127.0.0.1:53\"]}\ncluster: {listen: \"127.0.0.1:7300\", bootstrap: true}\n")
-		peertest.Start(r.t, r.command("exec meridian serve --config node.yaml"), os.Interrupt)
+		harness.StartNode(r.t, r.command("exec meridian serve --config node.yaml"), os.Interrupt)
 	}
 
 	retryCommand(r.t, time.Minute, "the zone is imported", func() error { return r.command("meridian zone import example.com.zone").Run() })

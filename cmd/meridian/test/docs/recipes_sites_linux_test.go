@@ -178,7 +178,7 @@ const siteResolverConfig = `server:
 func (s *sites) start(n *siteNode) {
 	cmd := n.host.Command(os.Getenv(recipeEnv), "serve", "--config", s.dir+"/"+n.name+".yaml")
 	cmd.Env = append(os.Environ(), s.environment()...)
-	n.stop = peertest.Start(s.t, cmd, syscall.SIGKILL)
+	n.stop = harness.StartNode(s.t, cmd, syscall.SIGKILL)
 }
 
 // receive records a notification.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
-	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
 // setupHost is a directory and an address that stand for a machine without systemd. Its shell has the flags for a
@@ -50,7 +49,7 @@ func (h *setupHost) expect(script, want string) {
 
 // serve starts the node, and waits until it listens.
 func (h *setupHost) serve() (stop func()) {
-	stop = peertest.Start(h.t, h.shell("exec meridian serve -c node.yaml"), os.Interrupt)
+	stop = harness.StartNode(h.t, h.shell("exec meridian serve -c node.yaml"), os.Interrupt)
 	harness.Eventually(h.t, time.Minute, "the node listens", func() error {
 		conn, err := net.Dial("tcp", h.cluster)
 		if err == nil {

@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
 // These match the beginning of what a Go program prints when it crashes, and when it panics.
@@ -30,6 +33,21 @@ func (p *Process) CreateLog(t *testing.T, dir string) {
 			t.Errorf("%s: %v", p.Name, err)
 		}
 	})
+}
+
+// StartNode is like [peertest.Start] for a command that runs Meridian. When the test ends, a crash in its output fails it.
+func StartNode(t *testing.T, cmd *exec.Cmd, signal os.Signal) (stop func()) {
+	t.Helper()
+	stop = peertest.Start(t, cmd, signal)
+	log := cmd.Stderr.(*os.File).Name()
+
+	t.Cleanup(func() {
+		stop()
+		if err := checkLog(log, false); err != nil {
+			t.Errorf("%v: %v", cmd.Args, err)
+		}
+	})
+	return stop
 }
 
 // checkLog returns an error if a node's log shows a crash, or cannot be read.
