@@ -288,6 +288,8 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 		first.NeedsLeader = true
 	}
 
+	m.awaitIdentity(ctx, serveStoredAfter)
+
 	starting, started := context.WithCancel(ctx)
 	go m.logStart(starting, a.Position)
 	first.Run(ctx)
@@ -354,9 +356,10 @@ func (m *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, e
 		return p, err
 	}
 
-	// A node lists itself among the others until it has loaded its ID, and may have moved to another's address.
-	if reply.ID == m.ID.Get() {
-		return p, fmt.Errorf("the node at %s is this node itself", addr)
+	// A node calls itself if it has moved to another's address, or has rejoined and still has its old record. In the
+	// second case the reply has no ID.
+	if reply.ID == m.ID.Get() || reply.ID == "" {
+		return p, fmt.Errorf("the node at %s is this node itself, or has not finished joining", addr)
 	}
 	if reply.Applied == 0 {
 		return p, errors.New("cannot tell whether this node is up to date by comparing it with another node, because that node has no cluster data yet")

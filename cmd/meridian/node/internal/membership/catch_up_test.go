@@ -136,7 +136,7 @@ func newCatchingUp(reply policy.MemberStatus) *Manager {
 
 // A node that took its own reply for another's would conclude that it has missed nothing.
 func TestStartingNodeIgnoresItsOwnReply(t *testing.T) {
-	for id, counts := range map[string]bool{"self": false, "other": true} {
+	for id, counts := range map[string]bool{"self": false, "": false, "other": true} {
 		m := newCatchingUp(policy.MemberStatus{Member: policy.Member{ID: id}, Applied: 50})
 		if _, err := m.fetchProgress(t.Context(), "127.0.0.1:7000"); (err == nil) != counts {
 			t.Errorf("the reply of %q counts: %v, want %v (%v)", id, err == nil, counts, err)

@@ -42,8 +42,17 @@ func (m *Manager) OpenGate(ctx context.Context, gate *StartGate, consult func(co
 	ctx, cancel := context.WithTimeout(ctx, consultTimeout)
 	defer cancel()
 
+	m.awaitIdentity(ctx, consultTimeout)
+	consult(ctx)
+}
+
+// awaitIdentity waits until a node that knows of others has loaded its identity, for at most limit. Until then its calls
+// fail, and it counts itself among the others.
+func (m *Manager) awaitIdentity(ctx context.Context, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+
 	for len(m.OtherVoters()) > 0 && m.Port.Identity() == nil && ctx.Err() == nil {
 		timing.Sleep(ctx, time.Millisecond)
 	}
-	consult(ctx)
 }
