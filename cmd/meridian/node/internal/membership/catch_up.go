@@ -12,6 +12,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -21,7 +22,9 @@ import (
 //
 // If that takes over a second, it serves the state on its disk, so that a restart of all nodes does not silence them until
 // they have a leader. It waits longer if another node serves a newer state, because resolvers then get better answers
-// there. A node that was cut off catches up in the same way once it has a leader again, and keeps serving meanwhile.
+// there. A witness counts too: it answers no queries, but may be the only node left that knows of a drain.
+//
+// A node that was cut off catches up in the same way once it has a leader again, and keeps serving meanwhile.
 const (
 	serveStoredAfter = time.Second            // until the stored state is served, unless a peer serves a newer one
 	serveStaleAfter  = 10 * time.Second       // until it is served, unless the node advances
@@ -30,6 +33,7 @@ const (
 	stuckAfter       = 5 * time.Second        // without progress; the peer that was ahead may be gone, so ask again
 	CutOffAfter      = 5 * time.Second        // without a leader, after which the node must catch up again; times raftMultiplier
 	CutOffPoll       = 100 * time.Millisecond // between checks whether the node was cut off
+	servingPoll      = 100 * time.Millisecond // between checks whether a peer serves a newer state
 	progressPoll     = 10 * time.Millisecond
 )
 
@@ -60,7 +64,6 @@ type Progress struct {
 
 // catchUpAttempt is the state of one call of CatchUp.Run.
 type catchUpAttempt struct {
-	outdated atomic.Bool               // a peer serves a newer state than the stored one
 	advanced atomic.Pointer[time.Time] // when the node last moved towards a peer's position
 	lastWait time.Duration             // how long it last took to reach a peer's position while the gap was shrinking
 	askAgain bool                      // the peers must be asked once more before the node may finish
@@ -90,7 +93,7 @@ func (c *CatchUp) Run(ctx context.Context) {
 	attempt.askAgain = empty
 
 	for !c.Finished() && ctx.Err() == nil {
-		newest, replied := c.furthestPeer(ctx, &attempt, empty)
+		newest, replied := c.furthestPeer(ctx, empty)
 		switch {
 		case replied:
 			lastReply = time.Now()
@@ -119,6 +122,14 @@ func (c *CatchUp) serveStoredLater(ctx context.Context, attempt *catchUpAttempt)
 		return
 	}
 
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	var outdated atomic.Bool
+	for _, addr := range c.PeerAddrs() {
+		go c.watchPeer(ctx, addr, &outdated)
+	}
+
 	began := time.Now()
 	tick := time.NewTicker(serveStoredAfter)
 	defer tick.Stop()
@@ -135,8 +146,23 @@ func (c *CatchUp) serveStoredLater(ctx context.Context, attempt *catchUpAttempt)
 			limit = serveAnywayAfter
 		}
 
-		if !attempt.outdated.Load() || time.Since(began) >= limit {
+		if !outdated.Load() || time.Since(began) >= limit {
 			c.StartServing()
+			return
+		}
+	}
+}
+
+// watchPeer sets outdated once the node at addr serves a newer state than the stored one. It keeps asking until then, or
+// until ctx is done, because that node may be starting too.
+func (c *CatchUp) watchPeer(ctx context.Context, addr string, outdated *atomic.Bool) {
+	for {
+		if p, err := c.FetchProgress(ctx, addr); err == nil && p.ServesNewer {
+			outdated.Store(true)
+			return
+		}
+
+		if !timing.Sleep(ctx, servingPoll) {
 			return
 		}
 	}
@@ -166,7 +192,7 @@ func (c *CatchUp) hearsOnlyLeader(lastReply time.Time) bool {
 
 // furthestPeer returns the furthest position among the other nodes, and whether any answered. It waits for a majority,
 // counting this node unless it is empty, or for serveStoredAfter.
-func (c *CatchUp) furthestPeer(ctx context.Context, attempt *catchUpAttempt, empty bool) (newest policy.Position, anyReplied bool) {
+func (c *CatchUp) furthestPeer(ctx context.Context, empty bool) (newest policy.Position, anyReplied bool) {
 	type reply struct {
 		Progress
 		err error
@@ -205,9 +231,6 @@ func (c *CatchUp) furthestPeer(ctx context.Context, attempt *catchUpAttempt, emp
 		anyReplied = true
 		if newest.Before(t.At) {
 			newest = t.At
-		}
-		if t.ServesNewer {
-			attempt.outdated.Store(true) // now, because the wait for silent nodes can outlast serveStoredAfter
 		}
 
 		needed--
