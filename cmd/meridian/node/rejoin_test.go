@@ -154,3 +154,22 @@ func credentialsOf(n *Node) peer.Credentials {
 	id := n.port.Identity()
 	return peer.Credentials{ID: id.NodeID, Keys: [][]byte{id.PublicKey()}}
 }
+
+// A node that has lost its identity cannot tell its own record by the ID. If its own port were a reference target, it
+// would never notice that its network is down.
+func TestNodeWithoutIDIsNotItsOwnReference(t *testing.T) {
+	cfg := nodetest.NodeConfig(t, "ns1")
+	first, stop := startNode(t, cfg)
+	nodetest.Eventually(t, "it is ready", func() bool { return first.Ready() == nil })
+	stop()
+
+	nodetest.Must(t, cfg.Complete())
+	n, err := New(cfg, Options{Log: nodetest.FailureLog(t)})
+	nodetest.Must(t, err)
+
+	n.applyState(n.journal.Initial) // as Run does before the identity is loaded
+	if n.vantage.References.HasTargets() {
+		t.Error("the only node has a reference target")
+	}
+	nodetest.RunInBackground(t, n) // releases its files and ports when the test ends
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -275,7 +276,9 @@ func (n *Node) applyState(s *policy.State) {
 	n.cookieKeys.Load(s.Cluster.Cookies)
 	n.vantage.UpdateProbes()
 	if !n.cfg.Edge {
-		n.vantage.References.SetPeers(n.cfg.Region, find.Voters(s, n.id.Get()))
+		// The ID does not identify this node's record before the identity is loaded, or during a rejoin.
+		others := slices.DeleteFunc(find.Voters(s, n.id.Get()), func(m policy.Member) bool { return m.Cluster == n.cfg.Cluster.Advertise })
+		n.vantage.References.SetPeers(n.cfg.Region, others)
 	}
 }
 
