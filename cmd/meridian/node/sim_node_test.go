@@ -273,29 +273,17 @@ func (n *simNode) servedIndex() uint64 {
 	return n.served.Index
 }
 
-func (n *simNode) handleProgress(_ context.Context, _ string, body []byte) ([]byte, error) {
-	var from policy.Position
-	if err := json.Unmarshal(body, &from); err != nil {
-		return nil, err
-	}
-
-	p := membership.Progress{At: n.state().Position()}
-	if p.At.Index == 0 {
+func (n *simNode) handleProgress(context.Context, string, []byte) ([]byte, error) {
+	at := n.state().Position()
+	if at.Index == 0 {
 		return nil, apierr.Errorf(apierr.Unavailable, "it has no state yet")
 	}
-
-	n.mu.Lock()
-	defer n.mu.Unlock()
-
-	p.ServesNewer = from.Before(n.served)
-	return json.Marshal(p)
+	return json.Marshal(membership.Progress{At: at})
 }
 
 // fetchProgress asks another node for its progress.
 func (n *simNode) fetchProgress(ctx context.Context, addr string) (membership.Progress, error) {
-	local, err := json.Marshal(n.state().Position())
-	simCheck(err)
-	reply, err := n.port.Call(ctx, addr, "progress", local)
+	reply, err := n.port.Call(ctx, addr, "progress", nil)
 	if err != nil {
 		if strings.Contains(err.Error(), simRemoved) {
 			n.removed.Store(true)

@@ -20,20 +20,21 @@ import (
 // delivers those in order, and serving each intermediate state would send clients to addresses that were retired long
 // ago. So the node asks the others for their position, and publishes nothing new until it has reached it.
 //
-// If that takes over a second, it serves the state on its disk, so that a restart of all nodes does not silence them until
-// they have a leader. It waits longer if another node serves a newer state, because resolvers then get better answers
-// there. A witness counts too: it answers no queries, but may be the only node left that knows of a drain.
+// If that takes over a second, it serves the state on its disk, unless another node is ahead of it. Resolvers then get
+// better answers there. The node that is furthest ahead waits for nobody, so a restart of all nodes does not silence them
+// until they have a leader. A witness counts too: it answers no queries, but may be the only node left that knows of a drain.
 //
 // A node that was cut off catches up in the same way once it has a leader again, and keeps serving meanwhile.
 const (
-	serveStoredAfter = time.Second            // until the stored state is served, unless a peer serves a newer one
+	serveStoredAfter = time.Second            // until the stored state is served, unless a peer is ahead
 	serveStaleAfter  = 10 * time.Second       // until it is served, unless the node advances
 	serveAnywayAfter = time.Minute            // until it is served in any case
+	peerGoneAfter    = 2 * time.Second        // without a reply, after which a peer that was ahead no longer counts
 	maxCaughtUpLag   = time.Second            // a node that lags by no more than this has caught up
 	stuckAfter       = 5 * time.Second        // without progress; the peer that was ahead may be gone, so ask again
 	CutOffAfter      = 5 * time.Second        // without a leader, after which the node must catch up again; times raftMultiplier
 	CutOffPoll       = 100 * time.Millisecond // between checks whether the node was cut off
-	servingPoll      = 100 * time.Millisecond // between checks whether a peer serves a newer state
+	peerPoll         = 100 * time.Millisecond // between checks whether a peer is ahead
 	progressPoll     = 10 * time.Millisecond
 )
 
@@ -57,22 +58,33 @@ type CatchUp struct {
 
 // Progress is another node's position in the log.
 type Progress struct {
-	At          policy.Position
-	ServesNewer bool // it serves a newer state than the asking node has stored
-	Led         bool // it has a leader; earlier releases do not say
+	At  policy.Position
+	Led bool // it has a leader; earlier releases do not say
 }
 
 // catchUpAttempt is the state of one call of CatchUp.Run.
 type catchUpAttempt struct {
-	advanced atomic.Pointer[time.Time] // when the node last moved towards a peer's position
-	lastWait time.Duration             // how long it last took to reach a peer's position while the gap was shrinking
-	askAgain bool                      // the peers must be asked once more before the node may finish
+	peerAhead atomic.Pointer[time.Time] // when a peer was last seen to be ahead of the stored state
+	advanced  atomic.Pointer[time.Time] // when the node last moved towards a peer's position
+	lastWait  time.Duration             // how long it last took to reach a peer's position while the gap was shrinking
+	askAgain  bool                      // the peers must be asked once more before the node may finish
 }
 
 // advancing reports whether entries are arriving. There is then a leader, so other nodes can answer for this one.
 func (a *catchUpAttempt) advancing() bool {
 	at := a.advanced.Load()
 	return at != nil && time.Since(*at) < stuckAfter
+}
+
+// waitLimit returns how long after its start the node may withhold its stored state, from what it knows now.
+func (a *catchUpAttempt) waitLimit() time.Duration {
+	switch seen := a.peerAhead.Load(); {
+	case a.advancing():
+		return serveAnywayAfter
+	case seen != nil && time.Since(*seen) < peerGoneAfter:
+		return serveStaleAfter
+	}
+	return serveStoredAfter
 }
 
 // Run returns when the node has caught up, or ctx is done.
@@ -125,46 +137,28 @@ func (c *CatchUp) serveStoredLater(ctx context.Context, attempt *catchUpAttempt)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	var outdated atomic.Bool
+	stored := c.Position()
 	for _, addr := range c.PeerAddrs() {
-		go c.watchPeer(ctx, addr, &outdated)
+		go c.watchPeer(ctx, attempt, addr, stored)
 	}
 
 	began := time.Now()
-	tick := time.NewTicker(serveStoredAfter)
-	defer tick.Stop()
-
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-
-		limit := serveStaleAfter
-		if attempt.advancing() {
-			limit = serveAnywayAfter
-		}
-
-		if !outdated.Load() || time.Since(began) >= limit {
+	for timing.Sleep(ctx, serveStoredAfter) {
+		if time.Since(began) >= attempt.waitLimit() {
 			c.StartServing()
 			return
 		}
 	}
 }
 
-// watchPeer sets outdated once the node at addr serves a newer state than the stored one. It keeps asking until then, or
-// until ctx is done, because that node may be starting too.
-func (c *CatchUp) watchPeer(ctx context.Context, addr string, outdated *atomic.Bool) {
-	for {
-		if p, err := c.FetchProgress(ctx, addr); err == nil && p.ServesNewer {
-			outdated.Store(true)
-			return
+// watchPeer records whenever the node at addr is seen to be ahead of the stored state, until ctx is done. It keeps
+// asking, because that node may be starting too, or may die.
+func (c *CatchUp) watchPeer(ctx context.Context, attempt *catchUpAttempt, addr string, stored policy.Position) {
+	for ctx.Err() == nil {
+		if p, err := c.FetchProgress(ctx, addr); err == nil && stored.Before(p.At) {
+			attempt.peerAhead.Store(new(time.Now()))
 		}
-
-		if !timing.Sleep(ctx, servingPoll) {
-			return
-		}
+		timing.Sleep(ctx, peerPoll)
 	}
 }
 
@@ -388,14 +382,11 @@ func (m *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, e
 		return p, errors.New("cannot tell whether this node is up to date by comparing it with another node, because that node has no cluster data yet")
 	}
 
-	local := m.State().Position()
 	p.At = policy.Position{Epoch: reply.Published.Epoch, Index: reply.Applied}
 	p.Led = reply.Leader != ""
 	if p.At.Epoch == 0 { // it has not published yet, so it reports no epoch
-		p.At.Epoch = local.Epoch
+		p.At.Epoch = m.State().Epoch
 	}
 
-	served := policy.Position{Epoch: reply.Published.Epoch, Index: reply.Published.Index} // a local drain makes it no newer
-	p.ServesNewer = local.Before(served)
 	return p, nil
 }

@@ -16,7 +16,6 @@ import (
 // The test checks when a starting node begins to serve, and when it has caught up.
 func TestCatchUp(t *testing.T) {
 	type others map[string]func(since time.Duration) uint64 // each peer's index; 0 refuses the call, and silent never answers
-	type delays map[string]time.Duration
 	const never, silent = time.Duration(-1), ^uint64(0)
 	at := func(index uint64) func(time.Duration) uint64 { return func(time.Duration) uint64 { return index } }
 
@@ -37,36 +36,37 @@ func TestCatchUp(t *testing.T) {
 		led      bool
 		others   others
 		own      func(time.Duration) uint64
-		serves   delays // when a peer starts serving; by default at once
 		answers  time.Duration
 		complete time.Duration
 	}{
-		{"the only node", true, false, nil, at(5), nil, 0, 0},
-		{"alone", true, false, others{"a": at(0), "b": at(0)}, at(5), nil, serveStoredAfter, never},
-		{"alone, and the others are silent", true, false, others{"a": at(silent), "b": at(silent)}, at(5), nil, serveStoredAfter, never},
-		{"as far as the others", true, true, others{"a": at(5), "b": at(4)}, at(5), nil, 0, 0},
-		{"one of two is silent", true, true, others{"a": at(silent), "b": at(5)}, at(5), nil, 0, 0},
-		{"two of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(5), "d": at(silent)}, at(5), nil, 0, 0},
-		{"three of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(silent), "d": at(silent)}, at(5), nil, serveStoredAfter, serveStoredAfter},
-		{"a little behind", true, true, others{"a": at(9), "b": at(9)}, until(300*time.Millisecond, 5, 9), nil, 300 * time.Millisecond, 300 * time.Millisecond},
-		{"far behind", true, true, others{"a": at(9), "b": at(9)}, until(25*time.Second, 5, 9), nil, serveStaleAfter, 25 * time.Second},
-		{"far behind, and advancing", true, true, others{"a": at(25), "b": at(25)}, eachSecond, nil, 20 * time.Second, 20 * time.Second},
-		{"very far behind, and advancing", true, true, others{"a": at(305), "b": at(305)}, eachSecond, nil, serveAnywayAfter, 300 * time.Second},
-		{"behind during an election", true, false, others{"a": at(9), "b": at(0)}, until(3*time.Second, 5, 9), nil, 3 * time.Second, 3 * time.Second},
-		{"behind, and three of four are silent", true, false, others{"a": at(silent), "b": at(9), "c": at(silent), "d": at(silent)}, at(5), nil, serveStaleAfter, never},
-		{"behind, and the others are starting too", true, false, others{"a": at(9), "b": at(9)}, until(8*time.Second, 5, 9), delays{"a": time.Minute, "b": time.Minute}, serveStoredAfter, 8 * time.Second},
-		{"behind, and one of the others starts serving later", true, false, others{"a": at(9), "b": at(9)}, until(8*time.Second, 5, 9), delays{"a": time.Minute, "b": 500 * time.Millisecond}, 8 * time.Second, 8 * time.Second},
-		{"who was ahead is gone", true, true, others{"a": until(time.Second, 100, 9)}, at(9), nil, stuckAfter, stuckAfter},
-		{"new", false, true, others{"a": at(9000)}, func(d time.Duration) uint64 { return uint64(d / time.Millisecond) }, nil, 9 * time.Second, 9 * time.Second},
+		{"the only node", true, false, nil, at(5), 0, 0},
+		{"alone", true, false, others{"a": at(0), "b": at(0)}, at(5), serveStoredAfter, never},
+		{"alone, and the others are silent", true, false, others{"a": at(silent), "b": at(silent)}, at(5), serveStoredAfter, never},
+		{"as far as the others", true, true, others{"a": at(5), "b": at(4)}, at(5), 0, 0},
+		{"one of two is silent", true, true, others{"a": at(silent), "b": at(5)}, at(5), 0, 0},
+		{"two of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(5), "d": at(silent)}, at(5), 0, 0},
+		{"three of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(silent), "d": at(silent)}, at(5), serveStoredAfter, serveStoredAfter},
+		{"a little behind", true, true, others{"a": at(9), "b": at(9)}, until(300*time.Millisecond, 5, 9), 300 * time.Millisecond, 300 * time.Millisecond},
+		{"far behind", true, true, others{"a": at(9), "b": at(9)}, until(25*time.Second, 5, 9), serveStaleAfter, 25 * time.Second},
+		{"far behind, and advancing", true, true, others{"a": at(25), "b": at(25)}, eachSecond, 20 * time.Second, 20 * time.Second},
+		{"very far behind, and advancing", true, true, others{"a": at(305), "b": at(305)}, eachSecond, serveAnywayAfter, 300 * time.Second},
+		{"behind during an election", true, false, others{"a": at(9), "b": at(0)}, until(3*time.Second, 5, 9), 3 * time.Second, 3 * time.Second},
+		{"behind, and three of four are silent", true, false, others{"a": at(silent), "b": at(9), "c": at(silent), "d": at(silent)}, at(5), serveStaleAfter, never},
+		{"behind, and the others start a little later", true, false, others{"a": until(500*time.Millisecond, 0, 9), "b": at(0)}, until(8*time.Second, 5, 9), 8 * time.Second, 8 * time.Second},
+		{"who was ahead is killed", true, false, others{"a": until(500*time.Millisecond, 9, 0), "b": at(0)}, at(5), 3 * time.Second, never},
+		{"who was ahead freezes", true, false, others{"a": until(500*time.Millisecond, 9, silent), "b": at(0)}, at(5), 3 * time.Second, never},
+		{"advancing, while its calls stall", true, true, others{"a": until(500*time.Millisecond, 25, silent)}, eachSecond, 20 * time.Second, 20 * time.Second},
+		{"who was ahead is gone", true, true, others{"a": until(500*time.Millisecond, 100, 9)}, at(9), 3 * time.Second, stuckAfter},
+		{"new", false, true, others{"a": at(9000)}, func(d time.Duration) uint64 { return uint64(d / time.Millisecond) }, 9 * time.Second, 9 * time.Second},
 		{"new, and much is written", false, true, others{"a": func(d time.Duration) uint64 { return 9000 + uint64(d/(2*time.Millisecond)) }},
-			func(d time.Duration) uint64 { return uint64(d / time.Millisecond) }, nil, 17400 * time.Millisecond, 17400 * time.Millisecond},
+			func(d time.Duration) uint64 { return uint64(d / time.Millisecond) }, 17400 * time.Millisecond, 17400 * time.Millisecond},
 		{"new and slower than what is written", false, true, others{"a": func(d time.Duration) uint64 { return 1000 + uint64(d/time.Millisecond) }},
-			func(d time.Duration) uint64 { return uint64(d / (2 * time.Millisecond)) }, nil, 6 * time.Second, 6 * time.Second},
+			func(d time.Duration) uint64 { return uint64(d / (2 * time.Millisecond)) }, 6 * time.Second, 6 * time.Second},
 		{"new, and only a minority answers at first", false, true, others{"a": at(5), "b": until(time.Second, 0, 9), "c": until(time.Second, 0, 9)},
-			func(d time.Duration) uint64 { return uint64(d / (200 * time.Millisecond)) }, nil, 1800 * time.Millisecond, 1800 * time.Millisecond},
-		{"new, and two of four are silent", false, true, others{"a": at(silent), "b": at(5), "c": at(5), "d": at(silent)}, until(time.Millisecond, 0, 5), nil, 2 * serveStoredAfter, 2 * serveStoredAfter},
-		{"new and alone", false, false, others{"a": at(0)}, at(5), nil, never, never},
-		{"new, and it reaches nobody", false, true, others{"a": at(0)}, at(5), nil, serveStaleAfter, serveStaleAfter},
+			func(d time.Duration) uint64 { return uint64(d / (200 * time.Millisecond)) }, 1800 * time.Millisecond, 1800 * time.Millisecond},
+		{"new, and two of four are silent", false, true, others{"a": at(silent), "b": at(5), "c": at(5), "d": at(silent)}, until(time.Millisecond, 0, 5), 2 * serveStoredAfter, 2 * serveStoredAfter},
+		{"new and alone", false, false, others{"a": at(0)}, at(5), never, never},
+		{"new, and it reaches nobody", false, true, others{"a": at(0)}, at(5), serveStaleAfter, serveStaleAfter},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
@@ -92,8 +92,7 @@ func TestCatchUp(t *testing.T) {
 						return Progress{}, ctx.Err()
 					}
 
-					serving := time.Since(began) >= c.serves[addr]
-					return Progress{At: policy.Position{Epoch: 1, Index: index}, ServesNewer: serving && index > c.own(0)}, nil
+					return Progress{At: policy.Position{Epoch: 1, Index: index}}, nil
 				},
 				Position: func() policy.Position { return policy.Position{Epoch: 1, Index: c.own(time.Since(began))} },
 				Finish: func() {
@@ -123,46 +122,18 @@ func formatDelay(d time.Duration) string {
 	return fmt.Sprint(d)
 }
 
-// newCatchingUp returns the manager of the node "self" at index 50, whose calls get reply.
-func newCatchingUp(reply policy.MemberStatus) *Manager {
-	stored := policy.NewState()
-	stored.Epoch, stored.Index = 1, 50
-
-	m := &Manager{Deps: Deps{ID: new(ID), State: func() *policy.State { return stored }}}
-	m.ID.Set("self")
-	m.Peers = &rpc.Client{Call: func(_ context.Context, _, _ string, _, out any) error {
-		*out.(*rpc.StatusReply) = rpc.StatusReply{MemberStatus: reply}
-		return nil
-	}}
-	return m
-}
-
 // A node that took its own reply for another's would conclude that it has missed nothing.
 func TestStartingNodeIgnoresItsOwnReply(t *testing.T) {
 	for id, counts := range map[string]bool{"self": false, "": false, "other": true} {
-		m := newCatchingUp(policy.MemberStatus{Member: policy.Member{ID: id}, Applied: 50})
+		m := &Manager{Deps: Deps{ID: new(ID), State: policy.NewState}}
+		m.ID.Set("self")
+		m.Peers = &rpc.Client{Call: func(_ context.Context, _, _ string, _, out any) error {
+			out.(*rpc.StatusReply).MemberStatus = policy.MemberStatus{Member: policy.Member{ID: id}, Applied: 50}
+			return nil
+		}}
+
 		if _, err := m.fetchProgress(t.Context(), "127.0.0.1:7000"); (err == nil) != counts {
 			t.Errorf("the reply of %q counts: %v, want %v (%v)", id, err == nil, counts, err)
-		}
-	}
-}
-
-func TestFetchProgressNoticesNewerAnswers(t *testing.T) {
-	for _, c := range []struct {
-		what   string
-		served policy.Position
-		want   bool
-	}{
-		{"a later change", policy.Position{Epoch: 1, Index: 51}, true},
-		{"a recovered cluster", policy.Position{Epoch: 2, Index: 3}, true},
-		{"the same change", policy.Position{Epoch: 1, Index: 50}, false},
-		{"the same change, with a local drain", policy.Position{Epoch: 1, Index: 50, Generation: 1}, false},
-		{"nothing yet", policy.Position{}, false},
-	} {
-		m := newCatchingUp(policy.MemberStatus{Member: policy.Member{ID: "other"}, Applied: 51, Published: c.served})
-		p, err := m.fetchProgress(t.Context(), "127.0.0.1:7000")
-		if err != nil || p.ServesNewer != c.want {
-			t.Errorf("the peer serves %s: ServesNewer is %v, want %v (%v)", c.what, p.ServesNewer, c.want, err)
 		}
 	}
 }
