@@ -155,7 +155,7 @@ func credentialsOf(n *Node) peer.Credentials {
 	return peer.Credentials{ID: id.NodeID, Keys: [][]byte{id.PublicKey()}}
 }
 
-// A node that has lost its identity cannot tell its own record by the ID. If its own port were a reference target, it
+// A node that has lost its identity cannot recognize its own record by ID. If its own port were a reference target, it
 // would never notice that its network is down.
 func TestNodeWithoutIDIsNotItsOwnReference(t *testing.T) {
 	cfg := nodetest.NodeConfig(t, "ns1")

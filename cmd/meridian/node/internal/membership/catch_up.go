@@ -20,14 +20,15 @@ import (
 // delivers those in order, and serving each intermediate state would send clients to addresses that were retired long
 // ago. So the node asks the others for their position, and publishes nothing new until it has reached it.
 //
-// If that takes over a second, it serves the state on its disk, unless another node is ahead of it. Resolvers then get
-// better answers there. The node that is furthest ahead waits for nobody, so a restart of all nodes does not silence them
-// until they have a leader. A witness counts too: it answers no queries, but may be the only node left that knows of a drain.
+// If that takes over a second, it serves the state on its disk. It waits longer while another node is ahead of it, so that
+// resolvers ask that node instead. When all nodes restart together, the one that is furthest ahead therefore answers even
+// before they have a leader. A starting node also waits for a witness that is ahead: a witness answers no queries, but may
+// be the only node left that knows of a drain.
 //
 // A node that was cut off catches up in the same way once it has a leader again, and keeps serving meanwhile.
 const (
 	serveStoredAfter = time.Second            // until the stored state is served, unless a peer is ahead
-	serveStaleAfter  = 10 * time.Second       // until it is served, unless the node advances
+	serveStaleAfter  = 10 * time.Second       // until it is served while a peer is ahead, unless the node advances
 	serveAnywayAfter = time.Minute            // until it is served in any case
 	peerGoneAfter    = 2 * time.Second        // without a reply, after which a peer that was ahead no longer counts
 	maxCaughtUpLag   = time.Second            // a node that lags by no more than this has caught up
@@ -151,8 +152,8 @@ func (c *CatchUp) serveStoredLater(ctx context.Context, attempt *catchUpAttempt)
 	}
 }
 
-// watchPeer records whenever the node at addr is seen to be ahead of the stored state, until ctx is done. It keeps
-// asking, because that node may be starting too, or may die.
+// watchPeer polls the node at addr until ctx is done, and records when it was last ahead of the stored state. One reply is
+// not enough, because that node may not be up yet, or may die.
 func (c *CatchUp) watchPeer(ctx context.Context, attempt *catchUpAttempt, addr string, stored policy.Position) {
 	for ctx.Err() == nil {
 		if p, err := c.FetchProgress(ctx, addr); err == nil && stored.Before(p.At) {
