@@ -336,7 +336,7 @@ func (m *machine) follow(line string) (out string) {
 	}
 
 	_, want, _ := strings.Cut(line, "# shows: ")
-	retryCommand(m.t, limit, line, func() error {
+	harness.Eventually(m.t, limit, line, func() error {
 		var stderr strings.Builder
 		cmd := m.command("set +e; " + line)
 		cmd.Stderr = &stderr

@@ -42,18 +42,6 @@ var (
 	quiet             = log.New(io.Discard, "", 0)
 )
 
-// retryCommand is like harness.Eventually, but polls less often, because fn starts processes.
-func retryCommand(t *testing.T, limit time.Duration, what string, fn func() error) {
-	t.Helper()
-	harness.Eventually(t, limit, what, func() error {
-		err := fn()
-		if err != nil {
-			time.Sleep(500 * time.Millisecond)
-		}
-		return err
-	})
-}
-
 // recipe is a page of docs/recipes, and a cluster with the zone example.com.
 type recipe struct {
 	t         *testing.T
@@ -142,7 +130,7 @@ func (r *recipe) startCluster() {
 		harness.StartNode(r.t, r.command("exec meridian serve --config node.yaml"), os.Interrupt)
 	}
 
-	retryCommand(r.t, time.Minute, "the zone is imported", func() error { return r.command("meridian zone import example.com.zone").Run() })
+	harness.Eventually(r.t, time.Minute, "the zone is imported", func() error { return r.command("meridian zone import example.com.zone").Run() })
 }
 
 func (r *recipe) write(name, text string) string {
@@ -202,7 +190,7 @@ func (r *recipe) rehearse(prefix string) string {
 func (r *recipe) awaitUp(endpoints ...string) {
 	r.t.Helper()
 	for _, endpoint := range endpoints {
-		retryCommand(r.t, 2*time.Minute, endpoint+" is up", func() error {
+		harness.Eventually(r.t, 2*time.Minute, endpoint+" is up", func() error {
 			out, _ := r.command("meridian get health -o json " + endpoint).CombinedOutput()
 			if !regexp.MustCompile(`"measured": ?"up"`).Match(out) {
 				return fmt.Errorf("%s", out)
@@ -320,7 +308,7 @@ func TestRecipePoolers(t *testing.T) {
 		db.Host = "127.0.0.3"
 		db.Restart(t)
 		r.run("meridian zone set example.com orders-rw.example.com 300 A 127.0.0.3")
-		retryCommand(t, 2*time.Minute, "the pooler finds the new primary", func() error { return r.command("meridian probe pooler-eu/a").Run() })
+		harness.Eventually(t, 2*time.Minute, "the pooler finds the new primary", func() error { return r.command("meridian probe pooler-eu/a").Run() })
 	})
 }
 
@@ -428,7 +416,7 @@ func TestRecipeHAProxy(t *testing.T) {
 		client := *r.startPostgres("127.0.0.3", 5432)
 		client.Host = "127.0.0.1" // HAProxy's address
 		awaitServer := func(want string) {
-			retryCommand(t, 2*time.Minute, "HAProxy leads to "+want, func() error {
+			harness.Eventually(t, 2*time.Minute, "HAProxy leads to "+want, func() error {
 				got, err := client.Try(t, "SELECT inet_server_addr()")
 				if err == nil && got != want {
 					err = fmt.Errorf("got %s", got)

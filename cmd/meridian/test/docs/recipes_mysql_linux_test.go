@@ -74,6 +74,6 @@ func (r *recipe) startMySQL(id int, host string) (query func(sql string), kill f
 	client := func(sql string) *exec.Cmd {
 		return exec.Command(peertest.CurrentProgram(r.t, "mysql"), "--no-defaults", "-S", socket, "-uroot", "-e", sql)
 	}
-	retryCommand(r.t, 2*time.Minute, "MySQL is ready", func() error { return client("DO 1").Run() })
+	harness.Eventually(r.t, 2*time.Minute, "MySQL is ready", func() error { return client("DO 1").Run() })
 	return func(sql string) { peertest.Run(r.t, client(sql)) }, kill
 }

@@ -93,7 +93,7 @@ func (r *recipe) startOceans() {
 	}
 
 	voter := regexp.MustCompile(`(?m)^ns\d +\S+ +(leader|voter) +yes`)
-	retryCommand(r.t, 2*time.Minute, "all nodes vote", func() error {
+	harness.Eventually(r.t, 2*time.Minute, "all nodes vote", func() error {
 		if out, _ := r.command("meridian cluster status").CombinedOutput(); len(voter.FindAll(out, -1)) < len(continents) {
 			return fmt.Errorf("%s", out)
 		}

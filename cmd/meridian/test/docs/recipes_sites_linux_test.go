@@ -248,7 +248,7 @@ func (s *sites) awaitVoters() {
 // wait waits for a condition. Meanwhile it checks that no node sends writers to the wrong server.
 func (s *sites) wait(what string, condition func() error) {
 	s.t.Helper()
-	retryCommand(s.t, 2*time.Minute, what, func() error {
+	harness.Eventually(s.t, 2*time.Minute, what, func() error {
 		err := condition()
 		for _, n := range s.nodes {
 			if n.stop == nil || s.writersAt == "" {
