@@ -63,6 +63,17 @@ func (a *Assessment) Unobserved(endpoints []string) (list []string) {
 	return list
 }
 
+// Unheard returns the endpoints that have a sidecar or log of which this node has no current report. It cannot tell yet
+// whether one that was silent or failing before a restart has recovered.
+func (a *Assessment) Unheard() (list []string) {
+	for _, r := range a.logs.Reporters {
+		if !r.Current && !r.Silent {
+			list = append(list, r.Endpoints...)
+		}
+	}
+	return list
+}
+
 // served reports whether any service answers with any of the endpoints.
 func (a *Assessment) served(endpoints ...string) bool {
 	return answersWith(a.snap.ServicesOf(endpoints), setOf(endpoints))

@@ -36,6 +36,8 @@ type Problems struct {
 	Unheard []string                 // the members without a current report, which have not come back if they were lost
 	Spare   policy.FailureTolerance  // of the members that are left
 
+	Unreported []string // from [assess.Assessment.Unheard]
+
 	// Deprecated: Use Findings.
 	Overloads []assess.Finding
 }
@@ -131,6 +133,9 @@ func (p Problems) isCause(alarm policy.Alarm) bool {
 	}
 	return alarm.Code != "node-behind" || alarm.Members == nil || slices.ContainsFunc(alarm.Members, unexplained)
 }
+
+// lapses lists the findings about sidecars and logs that are silent or failing.
+var lapses = []assess.Code{assess.SidecarSilent, assess.SidecarFailing, assess.LogSilent}
 
 // holdsBack lists the alarms that also make a node fall behind.
 var holdsBack = []string{"not-participating", "not-following", "compile-failed", "publisher-stuck"}
@@ -238,6 +243,9 @@ func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 		})
 		if endpoint, ok := strings.CutPrefix(key, assess.AddressDown.Kind().NoticeKey+"/"); ok {
 			unknown = n.conds[endpoint].down // the address has not recovered; the others have failed too
+		}
+		if k, _ := findingKind(w.Notice); slices.Contains(lapses, k.Code) {
+			unknown = slices.Contains(p.Unreported, strings.TrimPrefix(key, k.NoticeKey+"/"))
 		}
 		if node, ok := strings.CutPrefix(key, memberKey); ok {
 			unknown = slices.Contains(p.Unheard, node)

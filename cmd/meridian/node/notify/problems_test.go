@@ -64,6 +64,26 @@ func TestAlarmsMustLast(t *testing.T) {
 	}
 }
 
+func TestSilentSidecarStaysOpenUntilItIsHeard(t *testing.T) {
+	n := newTestCluster(t, 1, webhookTo(newFakeReceiver(t))).addNotifier()
+	const endpoint = "endpoint/web/a"
+	silent := Problems{Findings: []assess.Finding{{Code: assess.SidecarSilent, Target: endpoint}}}
+	restarted := Problems{Unreported: []string{endpoint}}
+
+	for _, step := range []struct {
+		second  int64
+		found   Problems
+		notices int
+	}{
+		{1, silent, 0}, {20, silent, 1}, {30, restarted, 1}, {49, restarted, 1}, {50, silent, 1}, {60, Problems{}, 1}, {80, Problems{}, 2},
+	} {
+		n.ObserveProblems(step.found, time.Unix(step.second, 0))
+		if got := noticesOf(n, "sidecar/"+endpoint); len(got) != step.notices {
+			t.Fatalf("at %d s, want %d notices, got %+v", step.second, step.notices, got)
+		}
+	}
+}
+
 func TestSilentNameserverPagesSoon(t *testing.T) {
 	n := newTestCluster(t, 1, webhookTo(newFakeReceiver(t))).addNotifier()
 	silent := policy.Alarm{Code: "dns-silent", Severity: policy.SeverityCritical, Text: "ns2 is silent", Members: []string{"ns2"}}

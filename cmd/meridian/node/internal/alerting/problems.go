@@ -65,7 +65,7 @@ func (w *Watcher) watchProblems(ctx context.Context) {
 	c := w.Cluster(ctx)
 	alarms.AddMissingMembers(c, c.Leader, &c.Amiss)
 	a := assess.WithLogs(snap, 0, w.Logs())
-	p := notify.Problems{Alarms: c.All(), Findings: a.Detected()}
+	p := notify.Problems{Alarms: c.All(), Findings: a.Detected(), Unreported: a.Unheard()}
 	for _, open := range w.Notifier.OpenProblems() {
 		p.Silent = append(p.Silent, a.Unobserved(open.Witnesses)...)
 	}
