@@ -397,6 +397,7 @@ type Observation struct {
 	Source   string // the name of the log
 	// Heartbeat, if not zero, says that the log is complete for this long before At. Client and Count are then unset.
 	Heartbeat time.Duration
+	Proof     *tail.Proof // of a heartbeat whose sender checks that the log is live
 
 	HasStatus bool // the log shows how these requests were answered
 	Errors    int  // how many of them got no response, or a status of 500 or above

@@ -163,10 +163,14 @@ func (s *State) EndpointsNamed(name string) iter.Seq2[*Pool, *Endpoint] {
 
 // AddTo adds the observation to the series of its endpoint and source.
 func (o Observation) AddTo(s *tail.Series) {
-	if o.Heartbeat > 0 {
-		s.Cover(o.At.Add(-o.Heartbeat).Unix(), o.At.Unix())
-	} else {
+	if o.Heartbeat == 0 {
 		s.Count(o.At.Unix(), float64(o.Count))
+		return
+	}
+
+	s.Cover(o.At.Add(-o.Heartbeat).Unix(), o.At.Unix())
+	if o.At.Unix() >= s.End() {
+		s.Proof = o.Proof
 	}
 }
 

@@ -34,7 +34,10 @@ func ReportTailQuery(s *policy.State, v *policy.EvacuationReport, endpoints []st
 			end = min(end, st.StartedAt)
 		}
 	}
-	return s.TailQuery(endpoints, v.At.Decided, end)
+
+	q := s.TailQuery(endpoints, v.At.Decided, end)
+	q.ForReport = true
+	return q
 }
 
 // AddTail returns v with the curve of the traffic at its targets, which may be nil.

@@ -10,6 +10,9 @@
 // that period grows to as much as two minutes, so that a pause does not look like the end of the traffic. A client that
 // pauses for longer is missed. A low rate of requests counts only if the log's heartbeats cover the whole period.
 //
+// If the log comes with a [Proof], the period must also end before a request that is known to have been sent and logged,
+// and all lines that have arrived since then count. So a log that lags makes the verdict later, and not wrong.
+//
 // A log is stale after three of its reporting intervals or 10 seconds, whichever is longer, and a load is stale once it
 // expires. No report stays fresh for more than [MaxSilence].
 //

@@ -32,6 +32,9 @@ type Query struct {
 	End       int64      `json:"end,omitempty"` // when the endpoints came back; 0 if they have not
 	Endpoints []Endpoint `json:"endpoints"`
 	Skipped   int        `json:"-"` // how many more are left out, because they are known to be switched off
+
+	// ForReport is set if the tail is only recorded. No proof was asked for, so only a known problem counts against a log.
+	ForReport bool `json:"-"`
 }
 
 // SkipsAll reports whether all the endpoints are known to be switched off, so that there is nothing to measure.

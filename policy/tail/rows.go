@@ -23,6 +23,8 @@ type Row struct {
 	Complete bool     `json:"complete,omitempty"`
 	Silent   bool     `json:"silent,omitempty"`  // the source has stopped reporting
 	Problem  string   `json:"problem,omitempty"` // why the row is not complete
+
+	Unverified string `json:"-"` // as in Proof; reports do not store it
 }
 
 // Source names the row's source for people.
@@ -96,7 +98,7 @@ func measureRows(q Query, all []Series, now int64) (rows []Row) {
 		for _, s := range sources[i] {
 			row, ok := measured[s]
 			if !ok {
-				row = measureRow(Query{Start: starts[s], End: q.End}, *s, now)
+				row = measureRow(Query{Start: starts[s], End: q.End, ForReport: q.ForReport}, *s, now)
 				measured[s] = row
 			}
 
@@ -206,6 +208,7 @@ func measureRow(q Query, s Series, now int64) Row {
 	vouched := Series{Samples: slices.DeleteFunc(slices.Clone(s.Samples), func(one Sample) bool { return !one.Exact })}
 	end := vouched.End()
 	rate, known := vouched.mean(end-period, end)
+	proof := q.proof(&s)
 
 	switch {
 	case now-end > s.Expires-s.End():
@@ -214,8 +217,20 @@ func measureRow(q Query, s Series, now int64) Row {
 		row.Problem = fmt.Sprintf("does not cover the last %v yet", seconds(period))
 	default:
 		row.Rate = new(max(rate, *row.Rate))
-		row.Complete = true
+		row.Problem = proof.shortfall(q.Start)
 	}
+
+	// The quiet period must end where the proof does. Its lines may have arrived at any time since.
+	if row.Problem == "" && !proof.Waived {
+		length := period + max(end-proof.Until, 0)
+		rate, known = vouched.mean(end-length, end)
+		row.Rate = new(max(rate, *row.Rate))
+		if known < length {
+			row.Problem = fmt.Sprintf("does not cover the last %v yet", seconds(length))
+		}
+	}
+
+	row.Complete, row.Unverified = row.Problem == "", proof.Unverified
 	return row
 }
 

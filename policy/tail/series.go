@@ -36,6 +36,7 @@ type Series struct {
 	Load    bool     `json:"load,omitempty"`   // the samples are loads, not requests
 	Expires int64    `json:"expires"`          // when the last sample stops being current
 	Samples []Sample `json:"samples"`          // sorted, without overlaps
+	Proof   *Proof   `json:"proof,omitempty"`  // from the last heartbeat; never modified, only replaced
 }
 
 // search returns the index of the first sample that ends after t.
@@ -168,6 +169,10 @@ func joinLoss(a, b Sample) float64 {
 // Merge adds the samples that another node has from the same source. Requests add up, because each was sent to one node.
 // Loads are replicated, so they only fill gaps.
 func (s *Series) Merge(other Series) {
+	if other.End() > s.End() {
+		s.Proof = other.Proof
+	}
+
 	all := slices.Concat(s.Samples, other.Samples)
 	slices.SortStableFunc(all, func(a, b Sample) int { return cmp.Compare(a.From, b.From) })
 	s.Samples, s.Expires = nil, max(s.Expires, other.Expires)

@@ -114,6 +114,10 @@ func Judge(q Query, c *Curve, l Limit, facts Facts) Verdict {
 		reasons = []string{proof}
 	}
 
+	if v.Left() {
+		facts.Notes = slices.Concat(facts.Notes, unverifiedNote(gone))
+	}
+
 	v.Text = strings.Join(slices.Concat(reasons, facts.Caveats, facts.Notes), "; ")
 	return v
 }

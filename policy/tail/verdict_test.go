@@ -74,3 +74,56 @@ func TestRowsStartWithTheirEndpoint(t *testing.T) {
 		t.Errorf("Judge() = %s (%s), want %s", v.Result, v.Text, Safe)
 	}
 }
+
+func TestQuietLogNeedsProof(t *testing.T) {
+	// The log's last lines arrive 20 s into the drain, and the verdict is taken at 60 s.
+	flushed := func(t int64) float64 {
+		if t <= 20 {
+			return 100
+		}
+		return 0
+	}
+
+	for _, c := range []struct {
+		name         string
+		proof        *Proof
+		forReport    bool
+		result, text string
+	}{
+		{"a recent request has appeared", &Proof{Until: start + 58}, false, Safe, "at 0%"},
+		{"one from the quiet period has", &Proof{Until: start + 30}, false, Safe, "at 0%"},
+		{"lines have arrived since that one", &Proof{Until: start + 15}, false, Unsafe, "at 22%"},
+		{"one from before the drain has", &Proof{Until: start - 5}, false, Unknown, "has yet to show"},
+		{"none has", &Proof{}, false, Unknown, "has yet to show"},
+		{"lines are lost", &Proof{Until: start + 58, Problem: "a filter"}, false, Unknown, "a filter"},
+		{"none can be sent", &Proof{Waived: true, Unverified: "no port"}, false, Safe, "was not verified: no port"},
+		{"none can be sent, and lines are lost", &Proof{Waived: true, Problem: "journald"}, false, Unknown, "journald"},
+		{"the sender has no proofs", nil, false, Safe, "was not verified"},
+		{"a report asks for none", &Proof{}, true, Safe, "at 0%"},
+		{"a report heeds a problem", &Proof{Problem: "a filter"}, true, Unknown, "a filter"},
+	} {
+		log := followed("192.0.2.1", -60, 60, flushed)
+		log.Proof = c.proof
+
+		q := Query{Start: start, Endpoints: twoEndpoints[:1], ForReport: c.forReport}
+		v := Judge(q, Measure(q, []Series{log}, start+60), DefaultLimit, Facts{})
+		if v.Result != c.result || !strings.Contains(v.Text, c.text) {
+			t.Errorf("%s: got %s (%s), want %s (%s)", c.name, v.Result, v.Text, c.result, c.text)
+		}
+	}
+}
+
+func TestMergeKeepsTheNewestProof(t *testing.T) {
+	idle := func(int64) float64 { return 0 }
+	for _, order := range [][2]int{{0, 1}, {1, 0}} {
+		parts := []Series{followed("192.0.2.1", 0, 10, idle), followed("192.0.2.1", 10, 20, idle)}
+		parts[0].Proof = &Proof{Until: start + 9}
+		parts[1].Proof = &Proof{Problem: "a filter"}
+
+		merged := parts[order[0]]
+		merged.Merge(parts[order[1]])
+		if merged.Proof.Problem == "" {
+			t.Errorf("in the order %v, the proof is %+v, want the one with the problem", order, merged.Proof)
+		}
+	}
+}

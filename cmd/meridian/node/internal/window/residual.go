@@ -88,6 +88,12 @@ func backdateLogs(all []tail.Series, seconds int64) {
 			continue
 		}
 
+		if s.Proof != nil {
+			proof := *s.Proof
+			proof.Until -= seconds
+			s.Proof = &proof
+		}
+
 		s.Expires -= seconds
 		for k := range s.Samples {
 			s.Samples[k].From -= seconds
