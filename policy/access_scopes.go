@@ -15,7 +15,9 @@ import (
 // but not example.com itself. For regions and pools, "us-*" matches a prefix.
 //
 // From feature.Grants, "secret/db" lets the caller use that secret in the objects that its other scopes cover. "fleet/web"
-// is only for RoleSidecar; see [Scopes.Fleet]. From feature.MonitorScopes, "monitor/web" and "monitor/web-*" cover monitors
+// and "reboot/web" are only for RoleSidecar; see [Scopes.Fleet] and [State.CheckReboot].
+//
+// From feature.MonitorScopes, "monitor/web" and "monitor/web-*" cover monitors
 // that a URL can describe, and that no pool outside the scopes uses.
 type Scopes []string
 

@@ -100,6 +100,8 @@ type Control struct {
 	AwaitsDestination bool `json:"awaitsDestination,omitempty"`
 	// Fleet is set on the drain with which a sidecar takes its own server out. It needs feature.Sidecars.
 	Fleet string `json:"fleet,omitempty"`
+	// Reboot is set on the drain with which a sidecar takes its server out for a reboot. It needs feature.Reboots.
+	Reboot bool `json:"reboot,omitempty"`
 }
 
 // A DeletedServer is a server that was deleted while it was drained.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // A fleet is the servers that register themselves with one token of RoleSidecar. It has the name of that token, unless
@@ -42,17 +43,21 @@ func checkSidecarScopes(level int, scopes Scopes) error {
 		kind, name, _ := strings.Cut(text, "/")
 		count[kind]++
 
-		switch kind {
-		case "fleet":
+		switch {
+		case kind == "reboot" && level >= feature.Reboots:
+			if _, err := parseScope(level, "pool/"+name); err != nil {
+				p.Add("/scopes", "scope %q does not name a pool; use reboot/NAME, reboot/PREFIX* or reboot/*", text)
+			}
+		case kind == "fleet":
 			if err := apierr.CheckLabel(name); err != nil {
 				p.Add("/scopes", "scope %q does not name a fleet: %v", text, err)
 			}
-		case "pool", "region", "secret":
+		case kind == "pool" || kind == "region" || kind == "secret":
 			if _, err := parseScope(level, text); err != nil {
 				p.Add("/scopes", "%v", err)
 			}
 		default:
-			p.Add("/scopes", "a sidecar cannot have the scope %q; write pool/NAME, region/NAME, secret/NAME or fleet/NAME", text)
+			p.Add("/scopes", "a sidecar cannot have the scope %q; write pool/NAME, region/NAME, reboot/POOL, secret/NAME or fleet/NAME", text)
 		}
 	}
 
@@ -60,8 +65,8 @@ func checkSidecarScopes(level int, scopes Scopes) error {
 	case len(p) > 0:
 	case places == 0:
 		p.Add("/scopes", "the role %s needs a scope: region/NAME or region/* for servers that are configured already, or pool/NAME to let them register too", RoleSidecar)
-	case places > MaxScopes:
-		p.Add("/scopes", "there are %d scopes; the limit is %d", places, MaxScopes)
+	case places+count["reboot"] > MaxScopes:
+		p.Add("/scopes", "there are %d scopes; the limit is %d", places+count["reboot"], MaxScopes)
 	case count["fleet"] > 1:
 		p.Add("/scopes", "there are %d scopes of the form fleet/NAME, but a token belongs to one fleet", count["fleet"])
 	}

@@ -39,12 +39,17 @@ type PutControl struct {
 	// continues an equal drain, so that the operator can repeat a wait that timed out.
 	UntilBelow string  `json:"untilBelow,omitempty"`
 	Floor      float64 `json:"floor,omitempty"`
+
+	// Reboot asks for a sidecar's drain of its server, which takes only Target from this change. It needs feature.Reboots.
+	Reboot bool `json:"reboot,omitempty"`
 }
 
 // requiredLevel returns the feature level that the control needs.
 func (b *PutControl) requiredLevel() int {
 	level := policy.TargetFeature(b.Target)
 	switch {
+	case b.Reboot:
+		return feature.Reboots
 	case b.UntilBelow != "" || b.Floor != 0:
 		return feature.Evidence
 	case b.GiveWay:
@@ -150,6 +155,8 @@ func (b *PutControl) validate(reason string) error {
 	switch {
 	case !known:
 		return apierr.Errorf(apierr.Invalid, "unknown action %q; use drain, force-up, force-down or share", b.Action)
+	case b.Reboot:
+		return apierr.Errorf(apierr.Invalid, "only a sidecar can drain its server for a reboot")
 	case strings.TrimSpace(reason) == "":
 		return apierr.Errorf(apierr.Invalid, `a %s needs a reason (--reason, or "reason") for the next person on call`, b.Action)
 	case strings.ContainsFunc(reason, unicode.IsControl) || !utf8.ValidString(reason):

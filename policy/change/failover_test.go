@@ -388,7 +388,7 @@ func TestFailoverSuggestion(t *testing.T) {
 	}
 
 	older := dc.s.Clone()
-	older.Feature--
+	older.Feature = feature.Failovers - 1
 	name, _ := drill.NewSuggester(older).For("region/us", nil)
 	mustEqual(t, "the plan at an older level", name, "")
 

@@ -17,17 +17,24 @@ import (
 const fleetRemoveAfter = units.Duration(10 * time.Minute)
 
 // applyForFleet applies the change of a caller whose scopes name a fleet. It may add, drain and remove that fleet's
-// servers, and lift the fleet's own drains.
+// servers, and lift the fleet's own drains. With a further scope, it may drain other servers for a reboot.
 func (tx *txn) applyForFleet(fleet string, body Body) error {
 	switch b := bodyValue(body).(type) {
 	case PutEndpoint:
 		return tx.registerServer(fleet, b)
 	case PutControl:
+		if b.Reboot {
+			return tx.drainForReboot(b)
+		}
 		return tx.drainServer(fleet, b)
 	case DeleteEndpoint:
 		return tx.removeServer(fleet, b)
 	case DeleteControl:
-		if c := tx.Controls.Ref(b.ID); c != nil && c.Fleet != fleet {
+		c := tx.Controls.Ref(b.ID)
+		if c != nil && c.Reboot {
+			return tx.endReboot(c)
+		}
+		if c != nil && c.Fleet != fleet {
 			return apierr.Errorf(apierr.Forbidden, "a sidecar may lift only the drains of its own fleet, and %s is not one", b.ID)
 		}
 		return DeleteControl{ID: b.ID}.apply(tx)

@@ -94,6 +94,9 @@ func CheckProposal(s *policy.State, b Body) error {
 	if scope := grantedScope(b, "monitor"); scope != "" {
 		what, level = scope, feature.MonitorScopes
 	}
+	if scope := grantedScope(b, "reboot"); scope != "" {
+		what, level = scope, feature.Reboots
+	}
 	if r, ok := bodyValue(b).(Restore); ok && r.SkipAccess {
 		what, level = "leaving out tokens and users on a new cluster", feature.AgentTokens
 	}

@@ -132,7 +132,9 @@ const (
 	Edges = 17 // a member can be an edge
 
 	Undos = 17 // an audit entry says which revision its change undid
+
+	Reboots = 18 // a sidecar's token can have the scope reboot/POOL, and drain its server for a reboot
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
-const Latest = Renames
+const Latest = Reboots

@@ -11,6 +11,7 @@ const (
 	JobClose    = "close"
 	JobRegister = "register"
 	JobLoad     = "load"
+	JobReboot   = "reboot"
 )
 
 // SidecarLog is the name under which a sidecar reports its logs. Those for one service have it as a prefix, with a colon.

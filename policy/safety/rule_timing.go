@@ -86,12 +86,12 @@ func (m controlChanges) actorKinds(configured bool) (list []string) {
 	return list
 }
 
-// actorKind returns the appliesTo value for a control's source.
+// actorKind returns the appliesTo value for a control's source. A reboot is planned work, and obeys the rules for operators.
 func actorKind(c policy.Control) string {
-	switch c.Source {
-	case policy.ByDrill:
+	switch {
+	case c.Source == policy.ByDrill:
 		return policy.ForDrill
-	case policy.ByAutomation:
+	case c.Source == policy.ByAutomation && !c.Reboot:
 		return policy.ForAutomation
 	}
 	return policy.ForOperator

@@ -60,7 +60,8 @@ service create in existing regions and an existing zone.
 
 A sidecar needs a region or a pool. With pool/NAME it can also register there, for which it
 needs the secrets that the pool's monitors send. It changes only the servers of its fleet,
-which has the token's name. To take over another token's fleet, add fleet/NAME.`,
+which has the token's name. To take over another token's fleet, add fleet/NAME. With
+reboot/POOL, the other servers of that pool can drain themselves for a reboot.`,
 		Example: "  meridian token create dns-ci --role editor --scope zone/example.com\n  meridian token create ci --role editor --expires-in 2160h\n  meridian token create grafana --role viewer\n  meridian token create web --role sidecar --scope 'region/*'",
 		Args:    cli.ExactlyOneArg("NAME", "such as ci"),
 		RunE: func(cmd *cobra.Command, args []string) error {
