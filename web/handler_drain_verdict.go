@@ -324,7 +324,7 @@ func renderVerdict(v tail.Verdict) *api.DrainVerdict {
 	for _, r := range v.Rows[:shown] {
 		row := api.TrafficRow{
 			Endpoint: r.Endpoint, Kind: r.Kind, Target: r.Target, Log: r.Log, Before: r.Before, Rate: r.Rate, Age: r.Age,
-			Complete: r.Complete, Silent: r.Silent, Problem: r.Problem, State: r.State(v.Limit),
+			Complete: r.Complete, Silent: r.Silent, Problem: r.Problem, Unverified: r.Unverified, State: r.State(v.Limit),
 		}
 		if r.Kind != "" {
 			row.Source = feed.Source{Target: r.Target, Log: r.Log, Load: r.Kind == tail.Load}.ID()

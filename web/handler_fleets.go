@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -54,12 +55,12 @@ func (s *server) RegisterServer(c *gin.Context) {
 		}
 		changed = true
 	}
-	s.writeJSON(c, http.StatusOK, api.FleetResult{Changed: changed, Warnings: registrationWarnings(s.cfg.Node.State(), id)})
+	s.writeJSON(c, http.StatusOK, api.FleetResult{Changed: changed, Warnings: registrationWarnings(s.cfg.Node.State(), callerOf(c).scopes, id)})
 }
 
 // registrationWarnings returns what a sidecar is told about its endpoint. A change's own warnings would reveal more, such
 // as who drained it and why.
-func registrationWarnings(state *policy.State, id string) []string {
+func registrationWarnings(state *policy.State, scopes policy.Scopes, id string) []string {
 	warnings := []string{}
 	for pool, e := range state.EndpointsNamed(id) {
 		if pool.MonitorsOf(e) == nil {
@@ -69,8 +70,8 @@ func registrationWarnings(state *policy.State, id string) []string {
 			warnings = append(warnings, id+" gets no clients until an operator lifts the drain "+c.ID)
 		}
 
-		for _, other := range state.EndpointsNamed(cmp.Or(e.Addrs()...).String()) {
-			if policy.OwnerName(other.Owner) != policy.OwnerName(e.Owner) {
+		for otherPool, other := range state.EndpointsNamed(cmp.Or(e.Addrs()...).String()) {
+			if policy.OwnerName(other.Owner) != policy.OwnerName(e.Owner) && state.CheckReboot(scopes, otherPool, other) != nil {
 				return append(warnings, "this server is also in a pool where it did not register, so a shutdown does not move its clients; drain its address first")
 			}
 		}
@@ -91,7 +92,7 @@ func (s *server) previewRegistration(c *gin.Context, body change.PutEndpoint) {
 		return
 	}
 
-	warnings := registrationWarnings(after, policy.EndpointID(body.Pool, body.Endpoint.Name))
+	warnings := registrationWarnings(after, who.scopes, policy.EndpointID(body.Pool, body.Endpoint.Name))
 	s.writeJSON(c, http.StatusOK, api.FleetResult{Changed: after.Pools.Sum() != before.Pools.Sum(), Warnings: warnings})
 }
 
@@ -147,7 +148,12 @@ func (s *server) DrainServer(c *gin.Context) {
 		return
 	}
 
-	judged, w := s.judgeDrain(c.Request.Context(), state, *drains[0], state.LimitOf(*drains[0]))
+	s.writeJSON(c, http.StatusOK, s.drainProgress(c.Request.Context(), state, *drains[0]))
+}
+
+// drainProgress returns whether the clients of a server that is about to stop have left.
+func (s *server) drainProgress(ctx context.Context, state *policy.State, drain policy.Control) api.FleetDrain {
+	judged, w := s.judgeDrain(ctx, state, drain, state.LimitOf(drain))
 	out := api.FleetDrain{Text: "cached answers have yet to expire", MaxTTL: int(w.MaxTTL)}
 	switch closed := w.State == policy.WindowDrained; {
 	case closed && judged.Tail == nil:
@@ -158,7 +164,7 @@ func (s *server) DrainServer(c *gin.Context) {
 		verdict := tail.Verdict{Result: judged.Verdict.Result}
 		out.Left, out.Text = verdict.Left(), judged.Verdict.Text
 	}
-	s.writeJSON(c, http.StatusOK, out)
+	return out
 }
 
 // RemoveServer deletes a server that the caller's fleet has drained.
@@ -173,11 +179,20 @@ func (s *server) RemoveServer(c *gin.Context) {
 	}
 }
 
-// readFleetServer reads a request's body, and checks that its pool is within the caller's scopes. If it returns false, it
-// has responded with an error. These routes answer from this node's state, so that must be current.
-func (s *server) readFleetServer(c *gin.Context) (in api.FleetServer, ok bool) {
-	if s.cfg.Behind != nil && s.cfg.Behind() > 0 {
+// requireCurrent reports whether this node's state is current, and responds with an error if not. The routes that change
+// something for a sidecar answer from that state.
+func (s *server) requireCurrent(c *gin.Context) bool {
+	behind := s.cfg.Behind != nil && s.cfg.Behind() > 0
+	if behind {
 		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node is behind the cluster, or has no leader; use another node"))
+	}
+	return !behind
+}
+
+// readFleetServer reads a request's body, and checks that its pool is within the caller's scopes. If it returns false, it
+// has responded with an error.
+func (s *server) readFleetServer(c *gin.Context) (in api.FleetServer, ok bool) {
+	if !s.requireCurrent(c) {
 		return in, false
 	}
 

@@ -25,6 +25,7 @@ const (
 	maxObservationsBody = 4 << 20 // bytes in a body of observations
 	maxSourceName       = 64      // bytes in a source's name
 	maxObservedName     = 255     // bytes in an endpoint's or service's name
+	maxProofText        = 600     // bytes in a proof's reason
 	maxObservationSkew  = 5 * time.Minute
 	maxResidualClients  = 1000 // clients in a response
 	maxObservationCount = 1e9
@@ -41,6 +42,7 @@ type observation struct {
 	Source   string    `json:"source"`
 
 	Heartbeat *units.Duration `json:"heartbeat"`
+	Proof     *api.LogProof   `json:"proof"`
 }
 
 // PutObservations accepts observations of clients connecting to endpoints. It returns at once, because they are kept on
@@ -85,7 +87,36 @@ func (s *server) PutObservations(c *gin.Context) {
 	}
 
 	s.cfg.Node.Observe(batch)
-	s.writeJSON(c, http.StatusAccepted, api.ObservationsTaken{Observations: len(batch)})
+	s.writeJSON(c, http.StatusAccepted, api.ObservationsTaken{Observations: len(batch), Pending: s.awaitsProof(batch)})
+}
+
+// awaitsProof reports whether a control removes the endpoint of the last heartbeat with a proof, so that a verdict needs one.
+func (s *server) awaitsProof(batch []policy.Observation) bool {
+	state := s.cfg.Node.State()
+	for _, o := range slices.Backward(batch) {
+		if o.Proof != nil {
+			return isRemoved(state, s.endpointsByHost(state)[o.Endpoint])
+		}
+	}
+	return false
+}
+
+// isRemoved reports whether an active control takes one of some endpoints out, or is ramping towards that.
+func isRemoved(state *policy.State, endpoints []string) bool {
+	for _, c := range state.Controls.Refs {
+		if !c.Active() || !c.Removes() {
+			continue
+		}
+
+		for _, id := range endpoints {
+			for pool, e := range state.EndpointsNamed(id) {
+				if c.Selection().Covers(state.Region(e.RegionOr(pool)), pool, e) {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // readObservations strictly parses a JSON or NDJSON body of observations.
@@ -156,6 +187,16 @@ func (o *observation) validate(at string, now time.Time, p *apierr.Problems) pol
 		p.Add(at+"/client", "%q is not an IP address or prefix, such as 192.0.2.7 or 192.0.2.0/24", o.Client)
 	} else {
 		out.Client = policy.ClientPrefix(prefix)
+	}
+
+	if o.Proof != nil {
+		out.Proof = &tail.Proof{
+			Until: max(o.Proof.Until.Unix(), 0), Waived: o.Proof.Waived,
+			Problem: printable(o.Proof.Problem, maxProofText), Unverified: printable(o.Proof.Unverified, maxProofText),
+		}
+		if o.Heartbeat == nil {
+			p.Add(at+"/proof", "only a heartbeat can have a proof")
+		}
 	}
 
 	if len(o.Endpoint) > maxObservedName {

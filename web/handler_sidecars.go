@@ -28,6 +28,7 @@ const (
 
 	maxJobs         = 16
 	maxJobProblem   = 300 // bytes
+	maxJobWarning   = 600 // bytes
 	maxSidecarLoads = 100
 )
 
@@ -54,12 +55,8 @@ func (s *server) CheckInSidecar(c *gin.Context) {
 	}
 
 	state, name := s.cfg.Node.State(), policy.ObservableName(in.Server)
-	endpoints := s.endpointsByName(state)[name]
-	if endpoints == nil {
-		s.writeError(c, unknownEndpoint(in.Server))
-		return
-	}
-	if !s.requireSidecarScope(c, in.Server, endpoints) {
+	endpoints, ok := s.sidecarEndpoints(c, state, in.Server)
+	if !ok {
 		return
 	}
 
@@ -80,9 +77,21 @@ func (s *server) CheckInSidecar(c *gin.Context) {
 		closing, next := s.shouldClose(node, name, s.endpointsByHost(state)[name])
 		out.Close, out.Next = closing, next.Seconds()
 		out.Drained = closing && isDrained(state, endpoints[0])
+		out.Failed = closing && areDown(state, endpoints)
 	}
 
+	addReboot(&out, state, callerOf(c).scopes)
 	s.writeJSON(c, http.StatusOK, out)
+}
+
+// sidecarEndpoints returns the IDs of the endpoints of a sidecar's server. If it returns false, it has responded with an error.
+func (s *server) sidecarEndpoints(c *gin.Context, state *policy.State, server string) (endpoints []string, ok bool) {
+	endpoints = s.endpointsByName(state)[policy.ObservableName(server)]
+	if endpoints == nil {
+		s.writeError(c, unknownEndpoint(server))
+		return nil, false
+	}
+	return endpoints, s.requireSidecarScope(c, server, endpoints)
 }
 
 // requireSidecarScope reports whether the caller is no sidecar, or has the scopes of all of a server's endpoints. If not, it
@@ -103,6 +112,18 @@ func isDrained(state *policy.State, id string) bool {
 		return state.ActiveControls("").EffectOn(pool, e).Drained != ""
 	}
 	return false
+}
+
+// areDown reports whether the probes find all of some endpoints down.
+func areDown(state *policy.State, endpoints []string) bool {
+	for _, id := range endpoints {
+		for pool, e := range state.EndpointsNamed(id) {
+			if state.Health(pool, e, nil).Status != policy.Down {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // checkReport returns an error if a sidecar's report is malformed. It accepts unknown jobs, which a newer sidecar may have.
@@ -137,22 +158,24 @@ func checkReport(in api.SidecarReport) error {
 
 // jobsOf returns the jobs in a report, with problems that are short and printable.
 func jobsOf(in api.SidecarReport, loadProblem string) (jobs []assess.Job) {
-	printable := func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return ' '
-	}
-
 	for _, job := range in.Jobs {
 		if job.Name == feed.JobLoad && loadProblem != "" {
 			job.Problem = loadProblem
 		}
 
-		problem := strings.ToValidUTF8(job.Problem[:min(len(job.Problem), maxJobProblem)], "")
-		jobs = append(jobs, assess.Job{Name: job.Name, Problem: strings.Map(printable, problem)})
+		jobs = append(jobs, assess.Job{Name: job.Name, Problem: printable(job.Problem, maxJobProblem), Warning: printable(job.Warning, maxJobWarning)})
 	}
 	return jobs
+}
+
+// printable returns up to limit bytes of a sidecar's text, with spaces in place of control characters.
+func printable(text string, limit int) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsPrint(r) {
+			return r
+		}
+		return ' '
+	}, strings.ToValidUTF8(text[:min(len(text), limit)], ""))
 }
 
 // loadsByEndpoint assigns each rate to one of a server's endpoints. If it went to several, their region would count it

@@ -236,3 +236,34 @@ func TestSilentSidecarIsAWarning(t *testing.T) {
 		t.Errorf("jobs = %q, want %q", states, want)
 	}
 }
+
+func TestHeartbeatLearnsThatAVerdictIsPending(t *testing.T) {
+	r, _ := newFailoverRig(t)
+	pending := func(endpoint string) bool {
+		body := `{"observations":[{"endpoint":"` + endpoint + `","heartbeat":"1s","proof":{}}]}`
+		return decode[api.ObservationsTaken](r.send("PUT", "/observations", body)).Pending
+	}
+
+	if pending("192.0.2.11") {
+		t.Error("a verdict is pending without a drain")
+	}
+
+	r.drain(drainUSEast).wantStatus(201)
+	if !pending("192.0.2.11") || pending("192.0.2.99") {
+		t.Errorf("pending = %v for the drained server and %v for another, want only the first", pending("192.0.2.11"), pending("192.0.2.99"))
+	}
+}
+
+func TestSitesHaveTheNamesAndPortsOfAServer(t *testing.T) {
+	r, _ := newFailoverRig(t)
+	r.merge(`monitors: [{name: shop, https: {port: 8443, host: shop.example.net, path: "/up?key=1"}}]
+pools: [{name: shop, region: us-east, monitor: shop, endpoints: [{name: a, address: 192.0.2.77}]}]
+services: [{name: "*.shop.example.com", steer: {pool: shop}}]`)
+	r.becomeSidecar("shop", `"pool/shop"`)
+
+	const want = "{[{shop.example.net /up 8443 true}] 192.0.2.77 [{[meridian-probe.shop.example.com shop.example.net] *.shop.example.com}]}"
+	if got := fmt.Sprint(decode[api.ServerSites](r.call("GET", "/sidecar/sites?server=192.0.2.77", ""))); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	r.call("GET", "/sidecar/sites?server=192.0.2.11", "").wantProblem(http.StatusForbidden, "forbidden")
+}

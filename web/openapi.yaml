@@ -2470,6 +2470,18 @@ paths:
           description: What the sidecar should do.
           content: {application/json: {schema: {$ref: '#/components/schemas/SidecarOrders'}}}
         default: {$ref: '#/components/responses/Refused'}
+  /sidecar/sites:
+    get:
+      operationId: getSites
+      tags: [measured]
+      summary: Learn how clients ask a server, in order to check its logs
+      parameters:
+        - {name: server, in: query, required: true, description: 'The address or host name of the server, or the ID of one endpoint.', schema: {type: string}, example: 192.0.2.11}
+      responses:
+        '200':
+          description: The server's services and monitors.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ServerSites'}}}
+        default: {$ref: '#/components/responses/Refused'}
   /sidecar/register:
     post:
       operationId: registerServer
@@ -2500,6 +2512,38 @@ paths:
         '200':
           description: The server is drained.
           content: {application/json: {schema: {$ref: '#/components/schemas/FleetDrain'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /sidecar/reboot:
+    post:
+      operationId: drainForReboot
+      tags: [controls]
+      summary: Drain a server for a reboot, and learn whether its clients have left
+      description: |
+        Repeat the request until `left` is true. It drains the server in each pool for which the token has the scope `reboot/POOL`, unless the server is down or drained there, or belongs to the token's fleet.
+        Such a drain gives way, obeys the safety rules and expires after 20 minutes. Repeating the request does not extend it.
+        It is refused in a pool that steers by role, and beyond a third of a pool's servers, though one is always allowed.
+        Needs feature level 18.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RebootingServer'}}}
+      responses:
+        '200':
+          description: 'The server is drained, or needs no drain.'
+          content: {application/json: {schema: {$ref: '#/components/schemas/FleetDrain'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /sidecar/return:
+    post:
+      operationId: returnFromReboot
+      tags: [controls]
+      summary: End a server's drains for a reboot
+      description: Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RebootingServer'}}}
+      responses:
+        '200':
+          description: Whether a drain was lifted.
+          content: {application/json: {schema: {$ref: '#/components/schemas/FleetResult'}}}
         default: {$ref: '#/components/responses/Refused'}
   /sidecar/remove:
     post:
@@ -7338,7 +7382,21 @@ components:
         errors: {type: integer, minimum: 0, maximum: 1000000000, x-go-type-skip-optional-pointer: false, description: 'How many of `count` got no response, or a status of 500 or above, from the endpoint. Send 0 if none did, and leave it out if that is not known. Requests without this field are left out of the share of errors. Counts that arrive more than 30s plus the source''s heartbeat interval late are ignored, so send heartbeats too.'}
         source: {type: string, maxLength: 64, description: The log that the observation came from., examples: [nginx]}
         heartbeat: {type: string, description: 'In place of client and count: the source has sent all of the endpoint''s requests for this long before `at`, 1s to 2m. Only this shows that an endpoint is idle.', examples: [1s]}
+        proof: {$ref: '#/components/schemas/LogProof'}
       examples: [{"client": "91.10.3.77", "endpoint": "192.0.2.10", "count": 3, "source": "nginx"}]
+    LogProof:
+      type: object
+      additionalProperties: false
+      x-go-type-skip-optional-pointer: false
+      description: >-
+        With a heartbeat, how far the log is known to be live. A quiet period then counts only once it ends before `until`.
+        Without a proof, the heartbeats alone decide, and the verdict says that the log was not verified.
+      properties:
+        until: {type: string, format: date-time, description: 'A request that was sent at this time has appeared in the log, and so have the earlier ones.'}
+        problem: {type: string, description: Why lines are known to be missing. No drain is safe meanwhile.}
+        unverified: {type: string, description: 'Why the log, or a part of it, cannot be checked.'}
+        waived: {type: boolean, description: 'Nothing can be checked, so the heartbeats alone decide.'}
+      examples: [{"until": "2026-11-25T16:45:00Z"}]
     Observations:
       type: object
       additionalProperties: false
@@ -7379,7 +7437,8 @@ components:
       description: One thing that a sidecar does.
       required: [name]
       properties:
-        name: {type: string, description: 'logs, close, register or load.'}
+        name: {type: string, description: 'logs, close, register, load or reboot.'}
+        warning: {type: string, description: 'What should be changed, although it works. A node keeps the first 600 bytes.'}
         problem: {type: string, description: Why it does not work. A node keeps the first 300 bytes.}
       examples: [{"name": "logs", "problem": "open /var/log/nginx/access.log: permission denied"}]
     SidecarLoad:
@@ -7398,11 +7457,42 @@ components:
       properties:
         close: {type: boolean, description: As in DrainStatus. It is false unless the sidecar has the job close.}
         drained: {type: boolean, description: 'It should close because of a drain, and not of a failure.'}
+        failed: {type: boolean, description: 'It should close, and its probes fail, so it need not spare the requests on a connection.'}
         endpoints: {type: array, items: {type: string}, description: The IDs of the server's endpoints.}
+        mayReboot: {type: boolean, description: The token may drain one of them for a reboot.}
+        rebootProblem: {type: string, description: 'Why it may not drain one of them, other than those of its fleet.'}
+        rebooting: {type: boolean, description: One of them has such a drain.}
         leaving: {type: boolean, description: 'The token''s fleet has drained the server. If it is staying, register it again.'}
         loadProblem: {type: string, description: Why the loads were not accepted.}
         next: {type: number, format: double, description: The seconds until the next check-in.}
       examples: [{"close": false, "endpoints": ["endpoint/web-us-east/a"], "next": 5}]
+    ServerSites:
+      type: object
+      description: How clients and probes ask a server.
+      required: [host, sites, checks]
+      properties:
+        host: {type: string, description: 'Its first address, or its hostname.'}
+        sites: {type: array, items: {$ref: '#/components/schemas/ServerSite'}, description: The services that use it.}
+        checks: {type: array, items: {$ref: '#/components/schemas/ServerCheck'}, description: Its monitors that open connections.}
+      examples: [{"host": "192.0.2.11", "sites": [{"service": "www.example.com", "names": ["www.example.com"]}], "checks": [{"port": 443}]}]
+    ServerSite:
+      type: object
+      description: A service that uses a server.
+      required: [service, names]
+      properties:
+        service: {type: string, description: The service.}
+        names: {type: array, items: {type: string}, description: 'The names by which its clients may ask, the most likely first: its own, and the hosts of the monitors.'}
+      examples: [{"service": "www.gtm.example.com", "names": ["www.example.com", "www.gtm.example.com"]}]
+    ServerCheck:
+      type: object
+      description: What one monitor asks a server.
+      required: [port]
+      properties:
+        port: {type: integer, description: The port.}
+        path: {type: string, description: 'The path, without the query. Only HTTP and HTTPS monitors have one.'}
+        host: {type: string, description: The name that such a monitor asks for. Absent if it asks for the address.}
+        tls: {type: boolean, description: It is an HTTPS monitor.}
+      examples: [{"port": 443, "path": "/healthz", "host": "www.example.com", "tls": true}]
     FleetServer:
       type: object
       additionalProperties: false
@@ -7422,6 +7512,15 @@ components:
         changed: {type: boolean, description: The request changed something.}
         warnings: {type: array, items: {type: string}, description: What the server's operator should know.}
       examples: [{"changed": true, "warnings": []}]
+    RebootingServer:
+      type: object
+      additionalProperties: false
+      description: A server that reboots.
+      required: [server]
+      properties:
+        server: {type: string, description: 'Its address or host name, or the ID of one endpoint.'}
+        uptime: {type: number, format: double, description: The seconds since its sidecar started. Only a return uses them.}
+      examples: [{"server": "192.0.2.11", "uptime": 4}]
     FleetDrain:
       type: object
       description: The progress of a server that is leaving.
@@ -7437,9 +7536,11 @@ components:
       description: What a server's sidecars and reported logs do. It is absent if there are none.
       required: [names, state]
       properties:
-        names: {type: array, items: {type: string}, description: 'logs, close, register and load, as last reported. A log without a sidecar counts as logs.'}
+        names: {type: array, items: {type: string}, description: 'logs, close, register, load and reboot, as last reported. A log without a sidecar counts as logs.'}
         state: {type: string, description: 'working, failing, silent, or unknown while this node waits for a report.'}
         problem: {type: string, description: What is failing or silent.}
+        failing: {type: array, items: {type: string}, description: Those of `names` that fail.}
+        warning: {type: string, description: What should be changed on the server. It does not affect `state`.}
       examples: [{"names": ["logs", "close"], "state": "working"}]
     DrainVerdict:
       type: object
@@ -7449,7 +7550,7 @@ components:
         result:
           type: string
           examples: [unknown]
-          description: 'safe: the TTL window has closed, and every row is complete and below the threshold. quiet: the same, but the drain gives way, a static record or unlisted secondary may have the address, or some of the clients'' new servers are in trouble. unsafe: clients still come or may be sent here, or the drained servers work while their clients get ones that are down, unreliable, overloaded, failing or not yet probed. unknown: a source is missing, silent or has gaps, or a node cannot be reached.'
+          description: 'safe: the TTL window has closed, and every row is complete and below the threshold. quiet: the same, but the drain gives way, a static record or unlisted secondary may have the address, or some of the clients'' new servers are in trouble. unsafe: clients still come or may be sent here, or the drained servers work while their clients get ones that are down, unreliable, overloaded, failing or not yet probed. unknown: a source is missing, silent, has gaps or is not shown to be live, or a node cannot be reached.'
         text: {type: string, description: The reasons in words.}
         lasting: {type: boolean, description: 'The result is quiet because of the configuration or a drain, so waiting will not make it safe.'}
         below: {type: number, format: double, description: 'The threshold, as a share from 0 to 1.'}
@@ -7478,6 +7579,7 @@ components:
         complete: {type: boolean, description: 'The data is fresh, from after the start of the drain, and has no gaps.'}
         silent: {type: boolean, description: The source has stopped reporting.}
         problem: {type: string, description: Why the row is not complete.}
+        unverified: {type: string, description: 'Why the log, or a part of it, could not be shown to be live. Absent in reports.'}
       examples: [{"endpoint": "endpoint/web/a", "state": "gone", "source": "log/192.0.2.10@web1:access.log", "kind": "requests", "target": "192.0.2.10", "log": "web1:access.log", "before": 200, "rate": 0, "age": 1, "complete": true}]
     LoggedRequests:
       type: object
@@ -7553,7 +7655,9 @@ components:
       type: object
       description: The result of submitting observations.
       required: [observations]
-      properties: {observations: {type: integer, description: The number of observations accepted.}}
+      properties:
+        observations: {type: integer, description: The number of observations accepted.}
+        pending: {type: boolean, description: 'The endpoint of the last heartbeat with a `proof` is being taken out, so a verdict waits for that proof.'}
       examples: [{"observations": 1}]
     Residual:
       type: object
@@ -7948,6 +8052,7 @@ components:
         `secret/NAME` and `secret/db-*` let the caller use those secrets.
         From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor.
         A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`.
+        From feature level 18, `reboot/POOL` and `reboot/web-*` let a sidecar drain the servers of those pools for a reboot.
         The limit is 100 scopes, not counting those for secrets.
       items: {type: string, description: One scope., examples: [zone/example.com]}
       examples: [[zone/example.com, service/www.example.com]]

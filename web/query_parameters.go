@@ -66,6 +66,8 @@ var queryParameters = map[string][]string{
 	"GET /explain":   {"name", "type", "client", "source", "assume"},
 	"POST /explain":  {"name", "type", "client", "source", "assume"},
 
+	"GET /sidecar/sites": {"server"},
+
 	"POST /cluster/step-down": {"to", "from"},
 
 	"PUT /pools/:name":       {"replaceRecords"},

@@ -61,7 +61,7 @@ func awaitStatus(c net.Conn, body string) *atomic.Int32 {
 var neverBehindReads = regexp.MustCompile(`^(` + strings.Join([]string{
 	`\w+ /(session|auth|controls|switches|docs).*`,
 	`\w+ /pools/{name}/endpoints/{endpoint}`,
-	`GET /(events|openapi.json|ended-drains|targets|residual|drained|probe-traits|load|latency|signals/{name}|drills/{id}|zones/{zone}(/delegation)?)`,
+	`GET /(events|openapi.json|ended-drains|targets|residual|drained|probe-traits|sidecar/sites|load|latency|signals/{name}|drills/{id}|zones/{zone}(/delegation)?)`,
 	`GET /(cluster|status|stats|queries|transfers|notifications(/deliveries)?|incidents.*|health/.*|.*/availability)`,
 	`GET /(drafts/{id}|.*preflight|.*/failover|revisions/.*)`,
 	`PUT /(observations|load|latency|signals/{name})`,

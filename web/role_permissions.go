@@ -17,7 +17,7 @@ var requiredRoles = func() map[string]string {
 	for role, calls := range map[string][]string{
 		policy.RoleDrainStatus: {"GET /drained"},
 		policy.RoleObserver:    {"PUT /observations", "GET /probe-traits"},
-		policy.RoleSidecar:     {checkInRoute, "POST /sidecar/register", "POST /sidecar/drain", "POST /sidecar/remove"},
+		policy.RoleSidecar:     {checkInRoute, "GET /sidecar/sites", "POST /sidecar/register", "POST /sidecar/drain", "POST /sidecar/remove", "POST /sidecar/reboot", "POST /sidecar/return"},
 		policy.RoleViewer: {
 			"GET /zones", "GET /zones/:zone", "GET /zones/:zone/signed", "GET /zones/:zone/delegation", "GET /zones/:zone/rrsets", "GET /zones/:zone/rrsets/:name/:type",
 			"GET /status", "GET /config", "GET /explain", "POST /explain", "GET /answers", "GET /capacity", "POST /capacity", "GET /stats", "GET /queries", "GET /geo/lookup", "GET /controls", "GET /controls/:id", "GET /safety", "GET /windows", "GET /residual", "GET /switches", "GET /primaries", "GET /latency", "GET /load",

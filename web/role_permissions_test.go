@@ -38,7 +38,7 @@ func grantToken(t *testing.T, s *server, token, role string, life time.Duration)
 
 // accessRoutes lists the exceptions to "viewers may only read": reads that they may not make, and writes to their own
 // sessions.
-var accessRoutes = map[string]bool{"GET /tokens": true, "GET /users": true, "GET /audit/node": true, "GET /access/oidc": true, "GET /secret-access": true, "GET /probe-traits": true, "GET /debug": true, "DELETE /session": true, "PUT /session/password": true,
+var accessRoutes = map[string]bool{"GET /tokens": true, "GET /users": true, "GET /audit/node": true, "GET /access/oidc": true, "GET /secret-access": true, "GET /probe-traits": true, "GET /sidecar/sites": true, "GET /debug": true, "DELETE /session": true, "PUT /session/password": true,
 	"GET /cluster/rekey": true, "GET /access/holdings": true, "POST /auth/cli/inspect": true, "POST /auth/cli/approve": true}
 
 // TestEveryRouteRequiresItsRole tries each role on each route (S-12). It takes the routes from the router, so a new

@@ -91,8 +91,8 @@ var declaredRoutes = map[*routeClass][]string{
 		"PUT /signals/:name", "DELETE /signals/:name",
 		"POST /sidecar/register", "POST /sidecar/remove",
 	},
-	leaveClass:   {"POST /sidecar/drain"},
-	pollClass:    {checkInRoute, "GET /drained", "GET /probe-traits", "GET /load", "GET /latency", "GET /signals/:name"}, // a feed's command reads before it writes
+	leaveClass:   {"POST /sidecar/drain", "POST /sidecar/reboot", "POST /sidecar/return"},
+	pollClass:    {checkInRoute, "GET /sidecar/sites", "GET /drained", "GET /probe-traits", "GET /load", "GET /latency", "GET /signals/:name"}, // a feed's command reads before it writes
 	metricsClass: {"GET /metrics"},
 }
 

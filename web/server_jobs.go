@@ -47,7 +47,7 @@ func addJobs(servers []api.ServerSummary, logs assess.Logs) {
 // renderJobs sums up the reporters of one server.
 func renderJobs(reporters []*assess.Reporter) *api.ServerJobs {
 	out := &api.ServerJobs{Names: []string{}, State: jobsWorking}
-	var problems []string
+	var problems, warnings []string
 	for _, r := range assess.WithoutExplainedLogs(reporters) {
 		jobs := r.Jobs
 		if !r.Sidecar {
@@ -57,6 +57,12 @@ func renderJobs(reporters []*assess.Reporter) *api.ServerJobs {
 		for _, job := range jobs {
 			if !slices.Contains(out.Names, job.Name) {
 				out.Names = append(out.Names, job.Name)
+			}
+			if job.Problem != "" && r.Current && !slices.Contains(out.Failing, job.Name) {
+				out.Failing = append(out.Failing, job.Name)
+			}
+			if job.Warning != "" && r.Current {
+				warnings = append(warnings, job.Name+": "+job.Warning)
 			}
 		}
 
@@ -70,6 +76,7 @@ func renderJobs(reporters []*assess.Reporter) *api.ServerJobs {
 	}
 
 	out.Problem = strings.Join(problems, "; ")
+	out.Warning = strings.Join(warnings, "; ")
 	return out
 }
 

@@ -11,6 +11,7 @@ import (
 type Job struct {
 	Name    string `json:"name"`
 	Problem string `json:"problem,omitempty"` // why it does not work
+	Warning string `json:"warning,omitempty"` // what should be changed, although it works
 }
 
 // A Reporter is a sidecar or an access log that the cluster remembers.

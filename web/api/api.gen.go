@@ -3020,7 +3020,7 @@ type DrainVerdict struct {
 	// More The number of rows not listed.
 	More int `json:"more,omitempty,omitzero"`
 
-	// Result safe: the TTL window has closed, and every row is complete and below the threshold. quiet: the same, but the drain gives way, a static record or unlisted secondary may have the address, or some of the clients' new servers are in trouble. unsafe: clients still come or may be sent here, or the drained servers work while their clients get ones that are down, unreliable, overloaded, failing or not yet probed. unknown: a source is missing, silent or has gaps, or a node cannot be reached.
+	// Result safe: the TTL window has closed, and every row is complete and below the threshold. quiet: the same, but the drain gives way, a static record or unlisted secondary may have the address, or some of the clients' new servers are in trouble. unsafe: clients still come or may be sent here, or the drained servers work while their clients get ones that are down, unreliable, overloaded, failing or not yet probed. unknown: a source is missing, silent, has gaps or is not shown to be live, or a node cannot be reached.
 	//
 	// Examples: unknown
 	Result string `json:"result"`
@@ -5350,6 +5350,23 @@ type LogInToken struct {
 	Token string `json:"token"`
 }
 
+// LogProof With a heartbeat, how far the log is known to be live. A quiet period then counts only once it ends before `until`. Without a proof, the heartbeats alone decide, and the verdict says that the log was not verified.
+//
+// Examples: {"until":"2026-11-25T16:45:00Z"}
+type LogProof struct {
+	// Problem Why lines are known to be missing. No drain is safe meanwhile.
+	Problem string `json:"problem,omitempty,omitzero"`
+
+	// Until A request that was sent at this time has appeared in the log, and so have the earlier ones.
+	Until time.Time `json:"until,omitempty,omitzero"`
+
+	// Unverified Why the log, or a part of it, cannot be checked.
+	Unverified string `json:"unverified,omitempty,omitzero"`
+
+	// Waived Nothing can be checked, so the heartbeats alone decide.
+	Waived bool `json:"waived,omitempty,omitzero"`
+}
+
 // LoggedRequests The latest requests in access logs. It is absent if they are not measured, because no log gives current statuses.
 //
 // Examples: {"count":400,"errorPercent":2.5}
@@ -6137,7 +6154,7 @@ type OIDCRole struct {
 	// Examples: dns-team
 	Group string `json:"group,omitempty,omitzero"`
 
-	// Limits Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Limits Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. From feature level 18, `reboot/POOL` and `reboot/web-*` let a sidecar drain the servers of those pools for a reboot. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Limits Scopes `json:"limits,omitempty,omitzero"`
@@ -6288,6 +6305,11 @@ type Observation struct {
 	// Examples: 1s
 	Heartbeat string `json:"heartbeat,omitempty,omitzero"`
 
+	// Proof With a heartbeat, how far the log is known to be live. A quiet period then counts only once it ends before `until`. Without a proof, the heartbeats alone decide, and the verdict says that the log was not verified.
+	//
+	// Examples: {"until":"2026-11-25T16:45:00Z"}
+	Proof *LogProof `json:"proof,omitempty"`
+
 	// Service The queried name, from a query log. Either endpoint or service is required.
 	//
 	// Examples: www.example.com
@@ -6313,6 +6335,9 @@ type Observations struct {
 type ObservationsTaken struct {
 	// Observations The number of observations accepted.
 	Observations int `json:"observations"`
+
+	// Pending The endpoint of the last heartbeat with a `proof` is being taken out, so a verdict waits for that proof.
+	Pending bool `json:"pending,omitempty,omitzero"`
 }
 
 // Owner The tool or team that manages the object or endpoint, so that others leave it alone.
@@ -7158,6 +7183,17 @@ type RampPlan struct {
 	//
 	// Examples: [75,50,25,0]
 	Steps []int `json:"steps,omitempty,omitzero"`
+}
+
+// RebootingServer A server that reboots.
+//
+// Examples: {"server":"192.0.2.11","uptime":4}
+type RebootingServer struct {
+	// Server Its address or host name, or the ID of one endpoint.
+	Server string `json:"server"`
+
+	// Uptime The seconds since its sidecar started. Only a return uses them.
+	Uptime float64 `json:"uptime,omitempty,omitzero"`
 }
 
 // Receiver A destination for notifications. Set exactly one of `webhook`, `slack`, `pagerduty`, `alertmanager`, `email`, `teams` and `discord`.
@@ -8496,7 +8532,7 @@ type SampledQuery struct {
 	Type string `json:"type"`
 }
 
-// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. From feature level 18, `reboot/POOL` and `reboot/web-*` let a sidecar drain the servers of those pools for a reboot. The limit is 100 scopes, not counting those for secrets.
 //
 // Examples: ["zone/example.com","service/www.example.com"]
 type Scopes = []string
@@ -8889,11 +8925,31 @@ type Sentinels struct {
 // SentinelsTls Whether to use TLS for the Sentinels, with the same values as the check's own `tls`, which is the default.
 type SentinelsTls string
 
+// ServerCheck What one monitor asks a server.
+//
+// Examples: {"host":"www.example.com","path":"/healthz","port":443,"tls":true}
+type ServerCheck struct {
+	// Host The name that such a monitor asks for. Absent if it asks for the address.
+	Host string `json:"host,omitempty,omitzero"`
+
+	// Path The path, without the query. Only HTTP and HTTPS monitors have one.
+	Path string `json:"path,omitempty,omitzero"`
+
+	// Port The port.
+	Port int `json:"port"`
+
+	// Tls It is an HTTPS monitor.
+	Tls bool `json:"tls,omitempty,omitzero"`
+}
+
 // ServerJobs What a server's sidecars and reported logs do. It is absent if there are none.
 //
 // Examples: {"names":["logs","close"],"state":"working"}
 type ServerJobs struct {
-	// Names logs, close, register and load, as last reported. A log without a sidecar counts as logs.
+	// Failing Those of `names` that fail.
+	Failing []string `json:"failing,omitempty,omitzero"`
+
+	// Names logs, close, register, load and reboot, as last reported. A log without a sidecar counts as logs.
 	Names []string `json:"names"`
 
 	// Problem What is failing or silent.
@@ -8901,6 +8957,9 @@ type ServerJobs struct {
 
 	// State working, failing, silent, or unknown while this node waits for a report.
 	State string `json:"state"`
+
+	// Warning What should be changed on the server. It does not affect `state`.
+	Warning string `json:"warning,omitempty,omitzero"`
 }
 
 // ServerList A list of servers.
@@ -8923,6 +8982,31 @@ type ServerOutline struct {
 
 	// Region The name of a new or existing region.
 	Region string `json:"region"`
+}
+
+// ServerSite A service that uses a server.
+//
+// Examples: {"names":["www.example.com","www.gtm.example.com"],"service":"www.gtm.example.com"}
+type ServerSite struct {
+	// Names The names by which its clients may ask, the most likely first: its own, and the hosts of the monitors.
+	Names []string `json:"names"`
+
+	// Service The service.
+	Service string `json:"service"`
+}
+
+// ServerSites How clients and probes ask a server.
+//
+// Examples: {"checks":[{"port":443}],"host":"192.0.2.11","sites":[{"names":["www.example.com"],"service":"www.example.com"}]}
+type ServerSites struct {
+	// Checks Its monitors that open connections.
+	Checks []ServerCheck `json:"checks"`
+
+	// Host Its first address, or its hostname.
+	Host string `json:"host"`
+
+	// Sites The services that use it.
+	Sites []ServerSite `json:"sites"`
 }
 
 // ServerSummary A server, or without `merged` those of its endpoints that have the same addresses.
@@ -9155,7 +9239,7 @@ type Session struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. From feature level 18, `reboot/POOL` and `reboot/web-*` let a sidecar drain the servers of those pools for a reboot. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -9165,11 +9249,14 @@ type Session struct {
 //
 // Examples: {"name":"logs","problem":"open /var/log/nginx/access.log: permission denied"}
 type SidecarJob struct {
-	// Name logs, close, register or load.
+	// Name logs, close, register, load or reboot.
 	Name string `json:"name"`
 
 	// Problem Why it does not work. A node keeps the first 300 bytes.
 	Problem string `json:"problem,omitempty,omitzero"`
+
+	// Warning What should be changed, although it works. A node keeps the first 600 bytes.
+	Warning string `json:"warning,omitempty,omitzero"`
 }
 
 // SidecarLoad The rate of requests in some logs.
@@ -9196,14 +9283,26 @@ type SidecarOrders struct {
 	// Endpoints The IDs of the server's endpoints.
 	Endpoints []string `json:"endpoints"`
 
+	// Failed It should close, and its probes fail, so it need not spare the requests on a connection.
+	Failed bool `json:"failed,omitempty,omitzero"`
+
 	// Leaving The token's fleet has drained the server. If it is staying, register it again.
 	Leaving bool `json:"leaving,omitempty,omitzero"`
 
 	// LoadProblem Why the loads were not accepted.
 	LoadProblem string `json:"loadProblem,omitempty,omitzero"`
 
+	// MayReboot The token may drain one of them for a reboot.
+	MayReboot bool `json:"mayReboot,omitempty,omitzero"`
+
 	// Next The seconds until the next check-in.
 	Next float64 `json:"next"`
+
+	// RebootProblem Why it may not drain one of them, other than those of its fleet.
+	RebootProblem string `json:"rebootProblem,omitempty,omitzero"`
+
+	// Rebooting One of them has such a drain.
+	Rebooting bool `json:"rebooting,omitempty,omitzero"`
 }
 
 // SidecarReport What a sidecar tells a node.
@@ -10257,7 +10356,7 @@ type Token struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. From feature level 18, `reboot/POOL` and `reboot/web-*` let a sidecar drain the servers of those pools for a reboot. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10309,7 +10408,7 @@ type TokenWrite struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. From feature level 18, `reboot/POOL` and `reboot/web-*` let a sidecar drain the servers of those pools for a reboot. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10373,6 +10472,9 @@ type TrafficRow struct {
 
 	// Target What the source reports on: a name of the endpoint, or its pool or region.
 	Target string `json:"target,omitempty,omitzero"`
+
+	// Unverified Why the log, or a part of it, could not be shown to be live. Absent in reports.
+	Unverified string `json:"unverified,omitempty,omitzero"`
 }
 
 // TrafficSource An access log, a load or a sidecar that has reported.
@@ -10614,7 +10716,7 @@ type User struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. From feature level 18, `reboot/POOL` and `reboot/web-*` let a sidecar drain the servers of those pools for a reboot. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10653,7 +10755,7 @@ type UserUpdate struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role,omitempty,omitzero"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. From feature level 18, `reboot/POOL` and `reboot/web-*` let a sidecar drain the servers of those pools for a reboot. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10679,7 +10781,7 @@ type UserWrite struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. From feature level 18, `reboot/POOL` and `reboot/web-*` let a sidecar drain the servers of those pools for a reboot. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -12945,6 +13047,12 @@ type GetAvailabilityParams struct {
 	Month string `form:"month,omitempty" json:"month,omitempty,omitzero"`
 }
 
+// GetSitesParams defines parameters for GetSites.
+type GetSitesParams struct {
+	// Server The address or host name of the server, or the ID of one endpoint.
+	Server string `form:"server" json:"server"`
+}
+
 // DeleteSignalParams defines parameters for DeleteSignal.
 type DeleteSignalParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
@@ -13577,11 +13685,17 @@ type CheckInSidecarJSONRequestBody = SidecarReport
 // DrainServerJSONRequestBody defines body for DrainServer for application/json ContentType.
 type DrainServerJSONRequestBody = FleetServer
 
+// DrainForRebootJSONRequestBody defines body for DrainForReboot for application/json ContentType.
+type DrainForRebootJSONRequestBody = RebootingServer
+
 // RegisterServerJSONRequestBody defines body for RegisterServer for application/json ContentType.
 type RegisterServerJSONRequestBody = FleetServer
 
 // RemoveServerJSONRequestBody defines body for RemoveServer for application/json ContentType.
 type RemoveServerJSONRequestBody = FleetServer
+
+// ReturnFromRebootJSONRequestBody defines body for ReturnFromReboot for application/json ContentType.
+type ReturnFromRebootJSONRequestBody = RebootingServer
 
 // PutSignalJSONRequestBody defines body for PutSignal for application/json ContentType.
 type PutSignalJSONRequestBody = SignalPut
@@ -15704,6 +15818,30 @@ type ClientInterface interface {
 	// Corresponds with POST /sidecar/drain (the `DrainServer` operationId).
 	DrainServer(ctx context.Context, body DrainServerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// DrainForRebootWithBody Drain a server for a reboot, and learn whether its clients have left
+	//
+	// Repeat the request until `left` is true. It drains the server in each pool for which the token has the scope `reboot/POOL`, unless the server is down or drained there, or belongs to the token's fleet.
+	// Such a drain gives way, obeys the safety rules and expires after 20 minutes. Repeating the request does not extend it.
+	// It is refused in a pool that steers by role, and beyond a third of a pool's servers, though one is always allowed.
+	// Needs feature level 18.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /sidecar/reboot (the `DrainForReboot` operationId).
+	DrainForRebootWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// DrainForReboot Drain a server for a reboot, and learn whether its clients have left
+	//
+	// Repeat the request until `left` is true. It drains the server in each pool for which the token has the scope `reboot/POOL`, unless the server is down or drained there, or belongs to the token's fleet.
+	// Such a drain gives way, obeys the safety rules and expires after 20 minutes. Repeating the request does not extend it.
+	// It is refused in a pool that steers by role, and beyond a third of a pool's servers, though one is always allowed.
+	// Needs feature level 18.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /sidecar/reboot (the `DrainForReboot` operationId).
+	DrainForReboot(ctx context.Context, body DrainForRebootJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// RegisterServerWithBody Add a server to a pool, as a member of the token's fleet
 	//
 	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
@@ -15739,6 +15877,29 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /sidecar/remove (the `RemoveServer` operationId).
 	RemoveServer(ctx context.Context, body RemoveServerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ReturnFromRebootWithBody End a server's drains for a reboot
+	//
+	// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /sidecar/return (the `ReturnFromReboot` operationId).
+	ReturnFromRebootWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ReturnFromReboot End a server's drains for a reboot
+	//
+	// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /sidecar/return (the `ReturnFromReboot` operationId).
+	ReturnFromReboot(ctx context.Context, body ReturnFromRebootJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetSites Learn how clients ask a server, in order to check its logs
+	//
+	// Corresponds with GET /sidecar/sites (the `GetSites` operationId).
+	GetSites(ctx context.Context, params *GetSitesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListSignals List signals
 	//
@@ -20624,6 +20785,50 @@ func (c *Client) DrainServer(ctx context.Context, body DrainServerJSONRequestBod
 	return c.Client.Do(req)
 }
 
+// DrainForRebootWithBody Drain a server for a reboot, and learn whether its clients have left
+//
+// Repeat the request until `left` is true. It drains the server in each pool for which the token has the scope `reboot/POOL`, unless the server is down or drained there, or belongs to the token's fleet.
+// Such a drain gives way, obeys the safety rules and expires after 20 minutes. Repeating the request does not extend it.
+// It is refused in a pool that steers by role, and beyond a third of a pool's servers, though one is always allowed.
+// Needs feature level 18.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /sidecar/reboot (the `DrainForReboot` operationId).
+func (c *Client) DrainForRebootWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDrainForRebootRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DrainForReboot Drain a server for a reboot, and learn whether its clients have left
+//
+// Repeat the request until `left` is true. It drains the server in each pool for which the token has the scope `reboot/POOL`, unless the server is down or drained there, or belongs to the token's fleet.
+// Such a drain gives way, obeys the safety rules and expires after 20 minutes. Repeating the request does not extend it.
+// It is refused in a pool that steers by role, and beyond a third of a pool's servers, though one is always allowed.
+// Needs feature level 18.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /sidecar/reboot (the `DrainForReboot` operationId).
+func (c *Client) DrainForReboot(ctx context.Context, body DrainForRebootJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDrainForRebootRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // RegisterServerWithBody Add a server to a pool, as a member of the token's fleet
 //
 // A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
@@ -20690,6 +20895,59 @@ func (c *Client) RemoveServerWithBody(ctx context.Context, contentType string, b
 // Corresponds with POST /sidecar/remove (the `RemoveServer` operationId).
 func (c *Client) RemoveServer(ctx context.Context, body RemoveServerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRemoveServerRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ReturnFromRebootWithBody End a server's drains for a reboot
+//
+// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /sidecar/return (the `ReturnFromReboot` operationId).
+func (c *Client) ReturnFromRebootWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewReturnFromRebootRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ReturnFromReboot End a server's drains for a reboot
+//
+// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /sidecar/return (the `ReturnFromReboot` operationId).
+func (c *Client) ReturnFromReboot(ctx context.Context, body ReturnFromRebootJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewReturnFromRebootRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetSites Learn how clients ask a server, in order to check its logs
+//
+// Corresponds with GET /sidecar/sites (the `GetSites` operationId).
+func (c *Client) GetSites(ctx context.Context, params *GetSitesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetSitesRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -32473,6 +32731,46 @@ func NewDrainServerRequestWithBody(server string, contentType string, body io.Re
 	return req, nil
 }
 
+// NewDrainForRebootRequest calls the generic DrainForReboot builder with application/json body
+func NewDrainForRebootRequest(server string, body DrainForRebootJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewDrainForRebootRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewDrainForRebootRequestWithBody constructs an http.Request for the DrainForReboot method, with any body, and a specified content type
+func NewDrainForRebootRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/sidecar/reboot")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewRegisterServerRequest calls the generic RegisterServer builder with application/json body
 func NewRegisterServerRequest(server string, body RegisterServerJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -32549,6 +32847,96 @@ func NewRemoveServerRequestWithBody(server string, contentType string, body io.R
 	}
 
 	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewReturnFromRebootRequest calls the generic ReturnFromReboot builder with application/json body
+func NewReturnFromRebootRequest(server string, body ReturnFromRebootJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewReturnFromRebootRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewReturnFromRebootRequestWithBody constructs an http.Request for the ReturnFromReboot method, with any body, and a specified content type
+func NewReturnFromRebootRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/sidecar/return")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewGetSitesRequest constructs an http.Request for the GetSites method
+func NewGetSitesRequest(server string, params *GetSitesParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/sidecar/sites")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "server", params.Server, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
 
 	return req, nil
 }

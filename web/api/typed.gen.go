@@ -3375,6 +3375,30 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /sidecar/drain (the `DrainServer` operationId).
 	DrainServerWithResponse(ctx context.Context, body DrainServerJSONRequestBody, reqEditors ...RequestEditorFn) (*DrainServerResponse, error)
 
+	// DrainForRebootWithBodyWithResponse Drain a server for a reboot, and learn whether its clients have left
+	//
+	// Repeat the request until `left` is true. It drains the server in each pool for which the token has the scope `reboot/POOL`, unless the server is down or drained there, or belongs to the token's fleet.
+	// Such a drain gives way, obeys the safety rules and expires after 20 minutes. Repeating the request does not extend it.
+	// It is refused in a pool that steers by role, and beyond a third of a pool's servers, though one is always allowed.
+	// Needs feature level 18.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /sidecar/reboot (the `DrainForReboot` operationId).
+	DrainForRebootWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*DrainForRebootResponse, error)
+
+	// DrainForRebootWithResponse Drain a server for a reboot, and learn whether its clients have left
+	//
+	// Repeat the request until `left` is true. It drains the server in each pool for which the token has the scope `reboot/POOL`, unless the server is down or drained there, or belongs to the token's fleet.
+	// Such a drain gives way, obeys the safety rules and expires after 20 minutes. Repeating the request does not extend it.
+	// It is refused in a pool that steers by role, and beyond a third of a pool's servers, though one is always allowed.
+	// Needs feature level 18.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /sidecar/reboot (the `DrainForReboot` operationId).
+	DrainForRebootWithResponse(ctx context.Context, body DrainForRebootJSONRequestBody, reqEditors ...RequestEditorFn) (*DrainForRebootResponse, error)
+
 	// RegisterServerWithBodyWithResponse Add a server to a pool, as a member of the token's fleet
 	//
 	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
@@ -3410,6 +3434,31 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /sidecar/remove (the `RemoveServer` operationId).
 	RemoveServerWithResponse(ctx context.Context, body RemoveServerJSONRequestBody, reqEditors ...RequestEditorFn) (*RemoveServerResponse, error)
+
+	// ReturnFromRebootWithBodyWithResponse End a server's drains for a reboot
+	//
+	// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /sidecar/return (the `ReturnFromReboot` operationId).
+	ReturnFromRebootWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ReturnFromRebootResponse, error)
+
+	// ReturnFromRebootWithResponse End a server's drains for a reboot
+	//
+	// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /sidecar/return (the `ReturnFromReboot` operationId).
+	ReturnFromRebootWithResponse(ctx context.Context, body ReturnFromRebootJSONRequestBody, reqEditors ...RequestEditorFn) (*ReturnFromRebootResponse, error)
+
+	// GetSitesWithResponse Learn how clients ask a server, in order to check its logs
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /sidecar/sites (the `GetSites` operationId).
+	GetSitesWithResponse(ctx context.Context, params *GetSitesParams, reqEditors ...RequestEditorFn) (*GetSitesResponse, error)
 
 	// ListSignalsWithResponse List signals
 	//
@@ -13539,6 +13588,54 @@ func (r DrainServerResponse) ContentType() string {
 	return ""
 }
 
+type DrainForRebootResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *FleetDrain
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r DrainForRebootResponse) GetJSON200() *FleetDrain {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r DrainForRebootResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r DrainForRebootResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r DrainForRebootResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r DrainForRebootResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r DrainForRebootResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type RegisterServerResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -13629,6 +13726,102 @@ func (r RemoveServerResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r RemoveServerResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ReturnFromRebootResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *FleetResult
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ReturnFromRebootResponse) GetJSON200() *FleetResult {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ReturnFromRebootResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ReturnFromRebootResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ReturnFromRebootResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ReturnFromRebootResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ReturnFromRebootResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetSitesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ServerSites
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetSitesResponse) GetJSON200() *ServerSites {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetSitesResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetSitesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetSitesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetSitesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetSitesResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -20597,6 +20790,42 @@ func (c *ClientWithResponses) DrainServerWithResponse(ctx context.Context, body 
 	return ParseDrainServerResponse(rsp)
 }
 
+// DrainForRebootWithBodyWithResponse Drain a server for a reboot, and learn whether its clients have left
+//
+// Repeat the request until `left` is true. It drains the server in each pool for which the token has the scope `reboot/POOL`, unless the server is down or drained there, or belongs to the token's fleet.
+// Such a drain gives way, obeys the safety rules and expires after 20 minutes. Repeating the request does not extend it.
+// It is refused in a pool that steers by role, and beyond a third of a pool's servers, though one is always allowed.
+// Needs feature level 18.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /sidecar/reboot (the `DrainForReboot` operationId).
+func (c *ClientWithResponses) DrainForRebootWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*DrainForRebootResponse, error) {
+	rsp, err := c.DrainForRebootWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDrainForRebootResponse(rsp)
+}
+
+// DrainForRebootWithResponse Drain a server for a reboot, and learn whether its clients have left
+//
+// Repeat the request until `left` is true. It drains the server in each pool for which the token has the scope `reboot/POOL`, unless the server is down or drained there, or belongs to the token's fleet.
+// Such a drain gives way, obeys the safety rules and expires after 20 minutes. Repeating the request does not extend it.
+// It is refused in a pool that steers by role, and beyond a third of a pool's servers, though one is always allowed.
+// Needs feature level 18.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /sidecar/reboot (the `DrainForReboot` operationId).
+func (c *ClientWithResponses) DrainForRebootWithResponse(ctx context.Context, body DrainForRebootJSONRequestBody, reqEditors ...RequestEditorFn) (*DrainForRebootResponse, error) {
+	rsp, err := c.DrainForReboot(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDrainForRebootResponse(rsp)
+}
+
 // RegisterServerWithBodyWithResponse Add a server to a pool, as a member of the token's fleet
 //
 // A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
@@ -20655,6 +20884,49 @@ func (c *ClientWithResponses) RemoveServerWithResponse(ctx context.Context, body
 		return nil, err
 	}
 	return ParseRemoveServerResponse(rsp)
+}
+
+// ReturnFromRebootWithBodyWithResponse End a server's drains for a reboot
+//
+// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /sidecar/return (the `ReturnFromReboot` operationId).
+func (c *ClientWithResponses) ReturnFromRebootWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ReturnFromRebootResponse, error) {
+	rsp, err := c.ReturnFromRebootWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseReturnFromRebootResponse(rsp)
+}
+
+// ReturnFromRebootWithResponse End a server's drains for a reboot
+//
+// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /sidecar/return (the `ReturnFromReboot` operationId).
+func (c *ClientWithResponses) ReturnFromRebootWithResponse(ctx context.Context, body ReturnFromRebootJSONRequestBody, reqEditors ...RequestEditorFn) (*ReturnFromRebootResponse, error) {
+	rsp, err := c.ReturnFromReboot(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseReturnFromRebootResponse(rsp)
+}
+
+// GetSitesWithResponse Learn how clients ask a server, in order to check its logs
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /sidecar/sites (the `GetSites` operationId).
+func (c *ClientWithResponses) GetSitesWithResponse(ctx context.Context, params *GetSitesParams, reqEditors ...RequestEditorFn) (*GetSitesResponse, error) {
+	rsp, err := c.GetSites(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetSitesResponse(rsp)
 }
 
 // ListSignalsWithResponse List signals
@@ -30232,6 +30504,39 @@ func ParseDrainServerResponse(rsp *http.Response) (*DrainServerResponse, error) 
 	return response, nil
 }
 
+// ParseDrainForRebootResponse parses an HTTP response from a DrainForRebootWithResponse call
+func ParseDrainForRebootResponse(rsp *http.Response) (*DrainForRebootResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &DrainForRebootResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest FleetDrain
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseRegisterServerResponse parses an HTTP response from a RegisterServerWithResponse call
 func ParseRegisterServerResponse(rsp *http.Response) (*RegisterServerResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -30281,6 +30586,72 @@ func ParseRemoveServerResponse(rsp *http.Response) (*RemoveServerResponse, error
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest FleetResult
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseReturnFromRebootResponse parses an HTTP response from a ReturnFromRebootWithResponse call
+func ParseReturnFromRebootResponse(rsp *http.Response) (*ReturnFromRebootResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ReturnFromRebootResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest FleetResult
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetSitesResponse parses an HTTP response from a GetSitesWithResponse call
+func ParseGetSitesResponse(rsp *http.Response) (*GetSitesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetSitesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ServerSites
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

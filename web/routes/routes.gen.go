@@ -398,12 +398,21 @@ type ServerInterface interface {
 	// DrainServer Drain a server of the token's fleet, and learn whether its clients have left
 	// (POST /sidecar/drain)
 	DrainServer(c *gin.Context)
+	// DrainForReboot Drain a server for a reboot, and learn whether its clients have left
+	// (POST /sidecar/reboot)
+	DrainForReboot(c *gin.Context)
 	// RegisterServer Add a server to a pool, as a member of the token's fleet
 	// (POST /sidecar/register)
 	RegisterServer(c *gin.Context)
 	// RemoveServer Remove a server that the token's fleet has drained
 	// (POST /sidecar/remove)
 	RemoveServer(c *gin.Context)
+	// ReturnFromReboot End a server's drains for a reboot
+	// (POST /sidecar/return)
+	ReturnFromReboot(c *gin.Context)
+	// GetSites Learn how clients ask a server, in order to check its logs
+	// (GET /sidecar/sites)
+	GetSites(c *gin.Context, params GetSitesParams)
 	// ListSignals List signals
 	// (GET /signals)
 	ListSignals(c *gin.Context)
@@ -5491,6 +5500,19 @@ func (siw *ServerInterfaceWrapper) DrainServer(c *gin.Context) {
 	siw.Handler.DrainServer(c)
 }
 
+// DrainForReboot operation middleware
+func (siw *ServerInterfaceWrapper) DrainForReboot(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.DrainForReboot(c)
+}
+
 // RegisterServer operation middleware
 func (siw *ServerInterfaceWrapper) RegisterServer(c *gin.Context) {
 
@@ -5515,6 +5537,46 @@ func (siw *ServerInterfaceWrapper) RemoveServer(c *gin.Context) {
 	}
 
 	siw.Handler.RemoveServer(c)
+}
+
+// ReturnFromReboot operation middleware
+func (siw *ServerInterfaceWrapper) ReturnFromReboot(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.ReturnFromReboot(c)
+}
+
+// GetSites operation middleware
+func (siw *ServerInterfaceWrapper) GetSites(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetSitesParams
+
+	// ------------- Required query parameter "server" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, true, "server", c.Request.URL.Query(), &params.Server, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter server: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.GetSites(c, params)
 }
 
 // ListSignals operation middleware
@@ -7670,8 +7732,11 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.POST(options.BaseURL+"/session/token", wrapper.BeginTokenSession)
 	router.POST(options.BaseURL+"/sidecar/check-in", wrapper.CheckInSidecar)
 	router.POST(options.BaseURL+"/sidecar/drain", wrapper.DrainServer)
+	router.POST(options.BaseURL+"/sidecar/reboot", wrapper.DrainForReboot)
 	router.POST(options.BaseURL+"/sidecar/register", wrapper.RegisterServer)
 	router.POST(options.BaseURL+"/sidecar/remove", wrapper.RemoveServer)
+	router.POST(options.BaseURL+"/sidecar/return", wrapper.ReturnFromReboot)
+	router.GET(options.BaseURL+"/sidecar/sites", wrapper.GetSites)
 	router.GET(options.BaseURL+"/signals", wrapper.ListSignals)
 	router.DELETE(options.BaseURL+"/signals/:name", wrapper.DeleteSignal)
 	router.GET(options.BaseURL+"/signals/:name", wrapper.GetSignal)

@@ -116,6 +116,9 @@ func printServers(w io.Writer, servers []api.ServerSummary) {
 		if s.Jobs != nil && s.Jobs.State == "failing" {
 			fmt.Fprintf(w, "%s: %s\n", s.Address, s.Jobs.Problem)
 		}
+		if s.Jobs != nil && s.Jobs.Warning != "" {
+			fmt.Fprintf(w, "%s: warning: %s\n", s.Address, s.Jobs.Warning)
+		}
 	}
 }
 
@@ -128,6 +131,9 @@ func jobsText(jobs *api.ServerJobs) string {
 		return cli.OrDash(strings.Join(jobs.Names, ", "))
 	case len(jobs.Names) == 0:
 		return jobs.State
+	case jobs.State == "failing" && jobs.Failing != nil:
+		working := slices.DeleteFunc(slices.Clone(jobs.Names), func(name string) bool { return slices.Contains(jobs.Failing, name) })
+		return strings.Join(append(working, "failing ("+strings.Join(jobs.Failing, ", ")+")"), ", ")
 	}
 	return fmt.Sprintf("%s (%s)", jobs.State, strings.Join(jobs.Names, ", "))
 }
