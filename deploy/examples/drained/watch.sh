@@ -8,11 +8,17 @@
 # If RELOAD_EVERY is set, COMMAND runs again after that many seconds for as long as the answer is "yes".
 # For a private certificate authority, set CURL_CA_BUNDLE.
 #
-# For nginx, include FILE in each server block, and run:
-#   watch.sh 192.0.2.10 /etc/nginx/drained.conf 'keepalive_timeout 0;' nginx -s reload
-# For Caddy, import FILE in each site, with the TEXT 'header Connection close'. For HAProxy, set RELOAD_EVERY=30, and with
-# the TEXT drained, add this to each frontend:
-#   http-after-response set-header Connection close if { str(drained) -m str -f FILE }
+# For nginx 1.19.10 or later, include FILE in the http block, unless that has a keepalive_time already, and run:
+#   watch.sh 192.0.2.10 /etc/nginx/drained.conf 'keepalive_time 10s;' nginx -s reload
+# For Caddy, import FILE in each site, with the following TEXT. Its reload forgets what was set through its API.
+#   @drained {
+#     protocol http/1.1
+#     not header Upgrade *
+#   }
+#   header @drained Connection close
+# For HAProxy, set RELOAD_EVERY=30, and with the TEXT drained, add this to each frontend:
+#   http-after-response set-header Connection close if { str(drained) -m str -f FILE } { status ge 200 }
+# Its reload forgets the states of its servers, and fails requests over HTTP/3. meridian sidecar avoids that.
 set -u
 [ $# -ge 4 ] || { echo "usage: $0 ENDPOINT FILE TEXT COMMAND..." >&2; exit 2; }
 : "${MERIDIAN_ADDR:?}" "${MERIDIAN_TOKEN:?}"

@@ -34,6 +34,11 @@ type Shipper struct {
 	Endpoint, Service, Source string
 	IgnoredPaths              []string
 
+	// Witness, if set, gets each line that is not left out for its path, and reports whether that is a marked request.
+	Witness func(Line, accesslog.Request) bool
+	// Proof, if set, goes with the heartbeat of the next period.
+	Proof *tail.Proof
+
 	ProbePaths []string     // of the HTTP and HTTPS monitors
 	Probers    []netip.Addr // the cluster's members
 	ProbeRate  float64      // connections per second from each of them
@@ -186,7 +191,7 @@ func (s *Shipper) Count(file, line string) {
 		delete(s.streaks, file)
 	}
 
-	if errors.Is(err, accesslog.ErrNotRequest) || s.takeProbe(r) || (r.Path != "" && slices.Contains(s.IgnoredPaths, r.Path)) {
+	if errors.Is(err, accesslog.ErrNotRequest) || !s.isTraffic(Line{Log: file, Text: line}, r) {
 		return
 	}
 
@@ -204,6 +209,21 @@ func (s *Shipper) Count(file, line string) {
 		n.errors++
 	}
 	s.counts[g] = n
+}
+
+// isTraffic reports whether a request is neither marked, a probe nor for an ignored path. The caller must hold s.mu.
+func (s *Shipper) isTraffic(line Line, r accesslog.Request) bool {
+	line.Mark, line.Probe = findMark(line.Text), s.takeProbe(r)
+	ignored := r.Path != "" && slices.Contains(s.IgnoredPaths, r.Path)
+	if ignored && line.Mark == "" && !line.Probe && r.Path != "/" { // the root is what a marked request asks for
+		return false
+	}
+
+	marked := line.Mark != ""
+	if s.Witness != nil {
+		marked = s.Witness(line, r)
+	}
+	return !marked && !line.Probe && !ignored
 }
 
 // takeProbe reports whether r counts as a probe. Clients can share a member's address. So without a User-Agent, a request
@@ -312,7 +332,7 @@ func (s *Shipper) observations(from, to time.Time) (list []policy.Observation) {
 	}
 
 	if vouched {
-		list = append(list, policy.Observation{At: to, Heartbeat: length, Endpoint: s.Endpoint, Source: s.Source})
+		list = append(list, policy.Observation{At: to, Heartbeat: length, Proof: s.Proof, Endpoint: s.Endpoint, Source: s.Source})
 	}
 	return list
 }

@@ -1,6 +1,7 @@
 package shipper
 
 import (
+	"fmt"
 	"net/netip"
 	"testing"
 	"time"
@@ -135,5 +136,36 @@ func TestCountsErrorsOfRealRequestsOnly(t *testing.T) {
 	}
 	if all != 56 || measured != 28 || failed != 21 {
 		t.Errorf("got %d requests, %d with a status and %d errors; want 56, 28 and 21", all, measured, failed)
+	}
+}
+
+func TestMarkedRequestsAreNoTraffic(t *testing.T) {
+	const line = `192.0.2.1 - - [02/Jan/2026:03:04:05 +0000] "GET %s HTTP/1.1" 502 3 "-" "%s"`
+	for _, c := range []struct {
+		path, agent string
+		want        int
+	}{
+		{"/?meridian-logmark=ABCDEFGHIJ23", "-", 0},
+		{"/", "logmark/ABCDEFGHIJ23", 0},
+		{"/blog/logmark/is-a-fine-tool", "curl", 1},
+	} {
+		var s Shipper
+		s.Count("a.log", fmt.Sprintf(line, c.path, c.agent))
+		if counts, _ := finish(&s, 0, 1, true); counts[0] != c.want {
+			t.Errorf("%s by %s counts %d times, want %d", c.path, c.agent, counts[0], c.want)
+		}
+	}
+}
+
+func TestAgeIgnoresTheTimeZone(t *testing.T) {
+	now := time.Date(2026, 1, 2, 3, 4, 45, 0, time.UTC)
+	for text, want := range map[string]time.Duration{
+		"[02/Jan/2026:03:04:05 +0000]": 40 * time.Second,
+		"[02/Jan/2026:08:49:05.123]":   40 * time.Second,
+		"[01/Jan/2026:19:04:47 -0800]": 0,
+	} {
+		if got, ok := (Line{Text: text}).Age(now); got != want || !ok {
+			t.Errorf("%s: age = %v, %v, want %v", text, got, ok, want)
+		}
 	}
 }

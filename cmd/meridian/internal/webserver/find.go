@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"os/exec"
 	"os/user"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/wording"
@@ -19,7 +21,10 @@ var (
 	unitPath   = regexp.MustCompile(`(?m)/system\.slice/(?:[^/\n]+\.slice/)*([^/\n]+\.service)$`)
 )
 
-// Found is a web server on this machine. Its Dir is empty, and so is its Command if the usual one will do.
+// kindByName has the kind of each name that a server's process may have.
+var kindByName = map[string]string{Nginx: Nginx, "openresty": Nginx, HAProxy: HAProxy, Caddy: Caddy}
+
+// Found is a web server on this machine. Only its Kind and Config are set.
 type Found struct {
 	Server
 	Unit string // of systemd, if that runs it
@@ -27,26 +32,23 @@ type Found struct {
 
 // A process is the main process of a web server.
 type process struct {
-	kind string
-	args []string
-	dir  string // the working directory
-	unit string
+	kind, pid string
+	args      []string
+	dir       string // the working directory
+	unit      string
+	program   string // the path of its executable; empty if that is unknown, or must not be run
+	foreign   bool   // it has other files than this process, or a user who is not trusted
 }
 
 // Find returns the web servers that run on this machine, or if there are none, those that have their usual configuration
 // file. It leaves out those in containers.
 func Find(ctx context.Context) (list []Found) {
-	dirs, _ := filepath.Glob("/proc/[0-9]*")
-	for _, dir := range dirs {
-		p, ok := readProcess(dir)
-		if !ok {
+	for _, p := range mainProcesses() {
+		if p.foreign {
 			continue
 		}
 
-		found := p.describe()
-		if strings.HasPrefix(p.unit, Caddy) && found.usesEnvironment(ctx) {
-			found.Command = "systemctl reload " + wording.ShellQuote(p.unit)
-		}
+		found := Found{Server: Server{Kind: p.kind, Config: p.configs(ctx)[0]}, Unit: p.unit}
 		if !slices.Contains(list, found) {
 			list = append(list, found)
 		}
@@ -63,16 +65,45 @@ func Find(ctx context.Context) (list []Found) {
 	return list
 }
 
+// locate returns the process that runs with the server's configuration, or nil. If that file is not known, it returns the
+// process with the usual one, or else the only one of its kind.
+func (s Server) locate(ctx context.Context) *process {
+	all := slices.DeleteFunc(mainProcesses(), func(p *process) bool { return p.kind != s.Kind || p.foreign })
+	isConfig := func(path string) bool { return sameFile(path, cmp.Or(s.Config, kinds[s.Kind].config)) }
+	for _, p := range all {
+		if slices.ContainsFunc(p.configs(ctx), isConfig) {
+			return p
+		}
+	}
+
+	if s.Config == "" && len(all) == 1 {
+		return all[0]
+	}
+	return nil
+}
+
+// mainProcesses returns the main processes of the web servers that share this process's network.
+func mainProcesses() (list []*process) {
+	dirs, _ := filepath.Glob("/proc/[0-9]*")
+	for _, dir := range dirs {
+		if p, ok := readProcess(dir); ok {
+			list = append(list, &p)
+		}
+	}
+	return list
+}
+
 // readProcess reads a directory of /proc, if it is that of a web server's main process.
 func readProcess(dir string) (p process, ok bool) {
-	p.kind = strings.TrimSpace(readText(dir, "comm"))
-	if !slices.Contains(Kinds, p.kind) || !sharesNamespaces(dir) {
+	name := strings.TrimSpace(readText(dir, "comm"))
+	p.kind, p.pid = kindByName[name], filepath.Base(dir)
+	if p.kind == "" || !sharesWith(dir, "ns/net") {
 		return p, false
 	}
 
 	status := readText(dir, "status")
 	parent := filepath.Join("/proc", submatch(parentLine, status))
-	if strings.TrimSpace(readText(parent, "comm")) == p.kind || !isTrusted(p.kind, submatch(userLine, status)) {
+	if strings.TrimSpace(readText(parent, "comm")) == name {
 		return p, false
 	}
 
@@ -83,8 +114,15 @@ func readProcess(dir string) (p process, ok bool) {
 		p.args = strings.Fields(strings.ReplaceAll(line, "\x00", " "))
 	}
 
+	// A systemd unit often has a mount namespace of its own, so the root directories are compared instead.
+	uid := submatch(userLine, status)
+	p.foreign = !sharesWith(dir, "root") || !isTrusted(p.kind, uid)
 	p.dir, _ = os.Readlink(filepath.Join(dir, "cwd"))
 	p.unit = submatch(unitPath, readText(dir, "cgroup"))
+	if !p.foreign && isRootOrSelf(uid) {
+		program, _ := os.Readlink(filepath.Join(dir, "exe"))
+		p.program = strings.TrimSuffix(program, " (deleted)") // after an upgrade of its package
+	}
 
 	switch p.kind {
 	case Nginx:
@@ -92,25 +130,28 @@ func readProcess(dir string) (p process, ok bool) {
 	case Caddy:
 		return p, slices.Contains(p.args, "run")
 	}
-	return p, true
+	return p, line != "" && !slices.Contains(p.args, "-c")
 }
 
-// sharesNamespaces reports whether a process sees the same files and network as this one, as far as that can be told. A
-// systemd unit often has a mount namespace of its own, so it compares the root directories instead.
-func sharesNamespaces(dir string) bool {
-	for _, name := range []string{"root", "ns/net"} {
-		own, _ := os.Stat(filepath.Join("/proc/self", name))
-		if other, err := os.Stat(filepath.Join(dir, name)); err == nil && own != nil && !os.SameFile(own, other) {
-			return false
-		}
-	}
-	return true
+// sharesWith reports whether an entry in a directory of /proc leads to the same file as this process's, as far as that can
+// be told.
+func sharesWith(dir, name string) bool {
+	own, _ := os.Stat(filepath.Join("/proc/self", name))
+	other, err := os.Stat(filepath.Join(dir, name))
+	return err != nil || own == nil || os.SameFile(own, other)
+}
+
+// sameFile reports whether two paths are equal, or lead to one file.
+func sameFile(a, b string) bool {
+	x, _ := os.Stat(a)
+	y, _ := os.Stat(b)
+	return a == b || (x != nil && y != nil && os.SameFile(x, y))
 }
 
 // isTrusted reports whether a user may choose the configuration that this process loads as a web server's. Any user can
 // give a process the name of one.
 func isTrusted(kind, uid string) bool {
-	if self, err := user.Current(); uid == "0" || (err == nil && uid == self.Uid) {
+	if isRootOrSelf(uid) {
 		return true
 	}
 
@@ -118,50 +159,48 @@ func isTrusted(kind, uid string) bool {
 	return kind == Caddy && err == nil && uid == account.Uid
 }
 
-// describe returns how to control the server.
-func (p process) describe() Found {
-	found := Found{Server: Server{Kind: p.kind, Config: kinds[p.kind].config}, Unit: p.unit}
+// isRootOrSelf reports whether a user is root, or the one who runs this process.
+func isRootOrSelf(uid string) bool { return uid == "0" || uid == strconv.Itoa(os.Getuid()) }
+
+// configs returns the server's configuration files, the main one first.
+func (p *process) configs(ctx context.Context) (files []string) {
 	switch p.kind {
 	case Nginx:
-		prefix := cmp.Or(p.values("-p")...)
-		if config := cmp.Or(p.values("-c")...); config != "" {
-			found.Config = resolve(resolve(p.dir, prefix), config)
-		}
-		if prefix != "" {
-			found.Command = nginxCommand(found.Config) + " -p " + wording.ShellQuote(resolve(p.dir, prefix)) + " -s reload"
-		}
-	case HAProxy:
-		if config := cmp.Or(p.values("-f")...); config != "" {
-			found.Config = resolve(p.dir, config)
-		}
-		found.Command = p.haproxyReload()
+		return []string{nginxConfigOf(ctx, p)}
 	case Caddy:
-		found.Config = resolve(p.dir, cmp.Or(append(p.values("--config"), "Caddyfile")...))
+		return []string{resolve(p.dir, cmp.Or(append(p.values("--config"), "Caddyfile")...))}
 	}
-	return found
+
+	for _, config := range p.values("-f") {
+		files = append(files, resolve(p.dir, config))
+	}
+	if files == nil {
+		return []string{kinds[p.kind].config}
+	}
+	return files
 }
 
-// haproxyReload returns a command that checks HAProxy's configuration and signals its master process.
-func (p process) haproxyReload() string {
-	check := "haproxy -c -q"
-	for _, config := range p.values("-f") {
-		check += " -f " + wording.ShellQuote(resolve(p.dir, config))
+// command returns the program of a kind of server for a shell. That is its usual name, unless p is known to run another.
+func (p *process) command(kind string) string {
+	if usual, _ := exec.LookPath(kind); p == nil || p.program == "" || sameFile(usual, p.program) {
+		return kind
 	}
+	return wording.ShellQuote(p.program)
+}
 
-	isMaster := slices.Contains(p.args, "-W") || slices.Contains(p.args, "-Ws")
-	switch pidFile := cmp.Or(p.values("-p")...); {
-	case isMaster && strings.HasPrefix(p.unit, HAProxy):
-		return check + " && systemctl kill --kill-who=main --signal=USR2 " + wording.ShellQuote(p.unit)
-	case isMaster && pidFile != "":
-		return check + " && pkill -USR2 --pidfile " + wording.ShellQuote(resolve(p.dir, pidFile)) + " --exact haproxy"
-	case isMaster:
-		return check + " && " + kinds[HAProxy].reload("")
+// children returns the IDs of the process's children.
+func (p *process) children() (pids []string) {
+	dirs, _ := filepath.Glob("/proc/[0-9]*")
+	for _, dir := range dirs {
+		if submatch(parentLine, readText(dir, "status")) == p.pid {
+			pids = append(pids, filepath.Base(dir))
+		}
 	}
-	return "service haproxy reload" // without a master, a reload starts a new process
+	return pids
 }
 
 // values returns the values of an option, which follow it as the next argument or after an equals sign.
-func (p process) values(option string) (list []string) {
+func (p *process) values(option string) (list []string) {
 	for i, arg := range p.args {
 		if value, ok := strings.CutPrefix(arg, option+"="); ok {
 			list = append(list, value)

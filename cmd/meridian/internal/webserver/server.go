@@ -1,35 +1,39 @@
 // Package webserver makes a web server close its clients' connections, by writing a file that the server's configuration
-// includes and running a command that reloads it. It also finds the servers that run on this machine, and their logs.
+// includes and having the server read it. It also finds the servers that run on this machine, with their ports and logs.
 // Start with [Server] and [Find].
 package webserver
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 )
 
 const (
-	commandTimeout = 20 * time.Second
-	maxOutput      = 500 // bytes of a failed command's output that an error shows
-
 	// header begins the included file. Caddy warns of an empty one.
 	header = "# meridian sidecar writes this file.\n"
 
 	// markerName is the file that exists while the server may be closing its connections. It outlasts a crash, and a
 	// reload that failed after the included file was reset.
 	markerName = "closing"
+)
+
+// A Mode says what a server does with its clients' connections.
+type Mode int
+
+// The modes.
+const (
+	KeepAlive Mode = iota // it keeps them open
+	Trial                 // like Gently, but it disturbs the open ones only if it must
+	Gently                // it closes those that it can without failing a request
+	AtOnce                // it closes them after one request, which may fail the others on them
 )
 
 // A Server is a web server that a sidecar controls.
@@ -44,9 +48,8 @@ type Server struct {
 func (s Server) File() string { return filepath.Join(s.Dir, s.Kind+kinds[s.Kind].extension) }
 
 // Line returns the line that includes File, and where it belongs.
-func (s Server) Line(ctx context.Context) (line, where string) {
-	_, where = s.closing(ctx)
-	return fmt.Sprintf(kinds[s.Kind].line, s.reference()), where
+func (s Server) Line() (line, where string) {
+	return fmt.Sprintf(kinds[s.Kind].line, s.reference()), kinds[s.Kind].where
 }
 
 // reference returns the path or pattern by which the configuration names File. A pattern lets the server start even if
@@ -58,12 +61,16 @@ func (s Server) reference() string {
 	return s.File()
 }
 
-// ReloadCommand returns the shell command that makes the server follow a change.
-func (s Server) ReloadCommand() string {
-	if s.Command != "" {
-		return s.Command
+// Method says how the server is made to follow a change, which is usually with a shell command.
+func (s Server) Method(ctx context.Context) string { return s.driver(ctx).method() }
+
+// Advice returns what keeps the server from closing its connections harmlessly, or all of them, with the remedies. It
+// changes nothing.
+func (s Server) Advice(ctx context.Context) []string {
+	if !s.CanInspect() {
+		return nil
 	}
-	return kinds[s.Kind].reload(s.Config)
+	return s.driver(ctx).advice(ctx)
 }
 
 // RepeatEvery returns how often to reload while the server is closing its connections, or 0 if once is enough.
@@ -71,19 +78,29 @@ func (s Server) RepeatEvery() time.Duration { return kinds[s.Kind].repeat }
 
 // Prepare creates the directory and the included file, unless they exist.
 func (s Server) Prepare() error {
-	if _, err := os.Stat(s.Dir); errors.Is(err, fs.ErrNotExist) {
-		if err := os.MkdirAll(s.Dir, 0o755); err != nil {
-			return err
-		}
-		if err := os.Chmod(s.Dir, 0o755); err != nil { // whatever the umask, because Caddy does not run as root
-			return err
-		}
+	if err := makeDir(s.Dir); err != nil {
+		return err
 	}
 
 	if _, err := os.Stat(s.File()); s.Kind != "" && err != nil {
 		return s.write("")
 	}
 	return nil
+}
+
+// makeDir creates a directory that all can read, unless it exists. Caddy does not run as root.
+func makeDir(dir string) error {
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+
+	if err := makeDir(filepath.Dir(dir)); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	return os.Chmod(dir, 0o755) // whatever the umask
 }
 
 // IsToldToClose reports whether the server was told to close its connections, and has not been told otherwise since.
@@ -100,38 +117,21 @@ func (s Server) MayBeClosing() bool {
 
 func (s Server) marker() string { return filepath.Join(s.Dir, markerName) }
 
-// Close makes the server close its connections after each request. If the reload fails, it resets the included file, which
-// may be the cause, so that the server can still start.
-func (s Server) Close(ctx context.Context) error {
+// Set makes the server treat its connections as a mode says.
+func (s Server) Set(ctx context.Context, mode Mode) error {
 	if err := s.Prepare(); err != nil {
 		return err
 	}
-	if err := os.WriteFile(s.marker(), nil, 0o644); err != nil {
-		return err
-	}
 
-	text, _ := s.closing(ctx)
-	if err := s.write(text); err != nil {
-		return err
-	}
-
-	if err := s.reload(ctx, "close"); err != nil {
-		return errors.Join(err, s.write(""))
-	}
-	return nil
-}
-
-// KeepAlive makes the server keep its connections open again.
-func (s Server) KeepAlive(ctx context.Context) error {
-	if err := s.Prepare(); err != nil {
-		return err
-	}
-	if err := s.write(""); err != nil {
-		return err
+	if mode != KeepAlive {
+		if err := os.WriteFile(s.marker(), nil, 0o644); err != nil {
+			return err
+		}
+		return s.driver(ctx).apply(ctx, mode)
 	}
 
 	_ = os.Remove(s.trialFile()) // it exists only if Rehearse was killed
-	if err := s.reload(ctx, "keep-alive"); err != nil {
+	if err := s.driver(ctx).apply(ctx, mode); err != nil {
 		return err
 	}
 
@@ -141,13 +141,34 @@ func (s Server) KeepAlive(ctx context.Context) error {
 	return nil
 }
 
-// write replaces the included file, if the server has one. text is empty for keep-alive.
-func (s Server) write(text string) error {
-	if s.Kind == "" {
-		return nil
+// Load makes the running server use the sidecar's line, with keep-alive on.
+func (s Server) Load(ctx context.Context) error {
+	if err := s.Set(ctx, KeepAlive); err != nil {
+		return err
 	}
-	return writeIncluded(s.File(), text)
+
+	if c, ok := s.driver(ctx).(caddy); ok && c.Command == "" { // it needs no reload for keep-alive
+		return c.load(ctx, false)
+	}
+	return nil
 }
+
+// writeAndLoad writes the included file, and calls load. If that fails, it resets the file, which may be the cause, so that
+// the server can still start.
+func (s Server) writeAndLoad(text string, load func() error) error {
+	if err := s.write(text); err != nil {
+		return err
+	}
+
+	err := load()
+	if err != nil && text != "" {
+		return errors.Join(err, s.write(""))
+	}
+	return err
+}
+
+// write replaces the included file. text may be empty.
+func (s Server) write(text string) error { return writeIncluded(s.File(), text) }
 
 // writeIncluded replaces a file that the server includes.
 func writeIncluded(path, text string) error {
@@ -159,52 +180,4 @@ func writeIncluded(path, text string) error {
 		return os.Truncate(path, 0)
 	}
 	return err
-}
-
-// reload runs the reload command, with what the server should do in MERIDIAN_CONNECTIONS.
-func (s Server) reload(ctx context.Context, want string) error {
-	if err := s.checkReload(ctx); err != nil {
-		return err
-	}
-
-	_, err := shell(ctx, s.ReloadCommand(), "MERIDIAN_CONNECTIONS="+want)
-	return err
-}
-
-// shell runs a command line with further variables but without Meridian's token, and returns its standard output.
-func shell(ctx context.Context, line string, env ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
-	defer cancel()
-
-	var stdout, stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", line)
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "MERIDIAN_TOKEN=") })
-	cmd.Env = append(cmd.Env, "PATH="+os.Getenv("PATH")+":/usr/sbin")
-	cmd.Env = append(cmd.Env, env...)
-
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = time.Second // a daemon that it starts may keep the output open
-
-	switch err := cmd.Run(); {
-	case err == nil, errors.Is(err, exec.ErrWaitDelay):
-		return stdout.Bytes(), nil
-	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return nil, &CommandError{Line: line, Err: fmt.Errorf("no result within %v", commandTimeout)}
-	default:
-		output := strings.Join(strings.Fields(stderr.String()), " ")
-		return nil, &CommandError{Line: line, Err: err, Output: strings.ToValidUTF8(output[max(0, len(output)-maxOutput):], "")}
-	}
-}
-
-// A CommandError is the failure of a command. Line and Output may hold secrets, and so must stay on this machine.
-type CommandError struct {
-	Line   string
-	Output string
-	Err    error
-}
-
-func (e *CommandError) Error() string {
-	return strings.TrimSuffix(fmt.Sprintf("the command %q failed (%v): %s", e.Line, e.Err, e.Output), ": ")
 }

@@ -17,19 +17,19 @@ func writeFile(t *testing.T, path, text string) {
 
 func TestFailedReloadLeavesAFileWithWhichTheServerStarts(t *testing.T) {
 	s := Server{Kind: Nginx, Command: "exit 1", Dir: filepath.Join(t.TempDir(), "new")}
-	if err := s.Close(t.Context()); err == nil {
+	if err := s.Set(t.Context(), Gently); err == nil {
 		t.Fatal("the reload did not fail")
 	}
 	if got := readText(s.Dir, "nginx.conf"); got != header {
 		t.Errorf("the file has %q, want only the header", got)
 	}
 
-	if err := s.KeepAlive(t.Context()); err == nil || !s.MayBeClosing() {
+	if err := s.Set(t.Context(), KeepAlive); err == nil || !s.MayBeClosing() {
 		t.Errorf("error = %v and MayBeClosing = %v, want both until a reload succeeds", err, s.MayBeClosing())
 	}
 
 	s.Command = "true"
-	if err := s.KeepAlive(t.Context()); err != nil || s.MayBeClosing() {
+	if err := s.Set(t.Context(), KeepAlive); err != nil || s.MayBeClosing() {
 		t.Errorf("error = %v and MayBeClosing = %v, want neither", err, s.MayBeClosing())
 	}
 }
@@ -39,7 +39,7 @@ func TestCommandLearnsWhatToDoButNotTheToken(t *testing.T) {
 	s := Server{Dir: t.TempDir()}
 	s.Command = `echo "$MERIDIAN_CONNECTIONS$MERIDIAN_TOKEN" >>` + filepath.Join(s.Dir, "calls")
 
-	if err := errors.Join(s.Close(t.Context()), s.KeepAlive(t.Context())); err != nil {
+	if err := errors.Join(s.Set(t.Context(), Gently), s.Set(t.Context(), KeepAlive)); err != nil {
 		t.Fatal(err)
 	}
 	if got := readText(s.Dir, "calls"); got != "close\nkeep-alive\n" {
@@ -50,7 +50,7 @@ func TestCommandLearnsWhatToDoButNotTheToken(t *testing.T) {
 func TestInspectFollowsImportsAndSkipsComments(t *testing.T) {
 	dir := t.TempDir()
 	s := Server{Kind: Caddy, Config: filepath.Join(dir, "Caddyfile"), Dir: "/etc/meridian/sidecar"}
-	line, _ := s.Line(t.Context())
+	line, _ := s.Line()
 	writeFile(t, s.Config, "import *.site\r\n")
 
 	writeFile(t, filepath.Join(dir, "www.site"), "import Caddyfile\nexample.com {\n\t# "+line+"\n}\n")
@@ -64,60 +64,51 @@ func TestInspectFollowsImportsAndSkipsComments(t *testing.T) {
 	}
 }
 
-func TestCaddyIsNotReloadedWithoutItsVariables(t *testing.T) {
-	s := Server{Kind: Caddy, Config: filepath.Join(t.TempDir(), "Caddyfile"), Dir: t.TempDir()}
-	line, _ := s.Line(t.Context())
-	writeFile(t, s.Config, "{$DOMAIN:localhost} {\n\t"+line+"\n}\n")
-
-	for _, err := range []error{s.Inspect(t.Context()), s.Close(t.Context())} {
-		if err == nil || !strings.Contains(err.Error(), "has variables") {
-			t.Errorf("error = %v, want one about the variables", err)
-		}
-	}
-
-	s.Command = "true"
-	if err := errors.Join(s.Inspect(t.Context()), s.Close(t.Context())); err != nil {
-		t.Errorf("with a command of its own: %v", err)
-	}
-}
-
 func TestKeepAliveRemovesAKilledRehearsal(t *testing.T) {
 	s := Server{Kind: Nginx, Command: "true", Dir: t.TempDir()}
-	writeFile(t, s.trialFile(), kinds[Nginx].closing)
+	writeFile(t, s.trialFile(), perRequest[0])
 	if !s.MayBeClosing() {
 		t.Error("the file goes unnoticed")
 	}
 
-	if err := s.KeepAlive(t.Context()); err != nil || s.MayBeClosing() {
+	if err := s.Set(t.Context(), KeepAlive); err != nil || s.MayBeClosing() {
 		t.Errorf("error = %v and MayBeClosing = %v, want neither", err, s.MayBeClosing())
 	}
 }
 
-func TestNginxGetsADirectiveThatItLacks(t *testing.T) {
-	for config, want := range map[string]string{
-		"http { upstream app { keepalive_timeout 5s; } keepalive_time 20s; }":    "keepalive_timeout 0;",
-		"http { server { keepalive_timeout 65; } }":                              "keepalive_requests 1;",
-		"http { keepalive_timeout 65; keepalive_requests\t9; }":                  "keepalive_time 0;",
-		"http { keepalive_timeout 65; keepalive_requests 9; keepalive_time 9; }": "",
+func TestReloadSuitsTheProcess(t *testing.T) {
+	for _, c := range []struct{ kind, program, args, want string }{
+		{Nginx, "", "nginx: master process /usr/sbin/nginx -g daemon on; master_process on;", "nginx -g 'daemon on; master_process on;' -s reload"},
+		{Nginx, "", "nginx: master process nginx -g pid /run/a.pid; -p app -c conf/a;b.conf", "nginx -c '/srv/app/conf/a;b.conf' -p /srv/app -g 'pid /run/a.pid;' -s reload"},
+		{Nginx, "/opt/openresty/nginx", "nginx: master process openresty", "/opt/openresty/nginx -s reload"},
+		{HAProxy, "", "haproxy -Ws -f /a.cfg -f conf.d -p /run/h.pid", "haproxy -c -q -f /a.cfg -f /srv/conf.d && kill -USR2 77"},
+		{HAProxy, "", "haproxy -D -f /a.cfg", "service haproxy reload"},
 	} {
-		if got := unusedDirective(config); got != want {
-			t.Errorf("%s: got %q, want %q", config, got, want)
+		p := &process{kind: c.kind, pid: "77", args: strings.Fields(c.args), dir: "/srv", program: c.program}
+		got := nginx{master: p}.method()
+		if c.kind == HAProxy {
+			got, _, _ = haproxy{main: p}.reloadCommand(t.Context())
+		}
+
+		if got != c.want {
+			t.Errorf("%s: got %q, want %q", c.args, got, c.want)
 		}
 	}
 }
 
-func TestReloadSuitsTheProcess(t *testing.T) {
-	for _, c := range []struct{ kind, args, unit, want string }{
-		{Nginx, "nginx: master process /usr/sbin/nginx -g daemon on; master_process on;", "nginx.service", "nginx -c /etc/nginx/nginx.conf -s reload"},
-		{Nginx, "nginx: master process nginx -p app -c conf/a;b.conf", "", "nginx -c '/srv/app/conf/a;b.conf' -p /srv/app -s reload"},
-		{HAProxy, "haproxy -Ws -f /a.cfg -f conf.d -p /run/h.pid", "haproxy.service", "haproxy -c -q -f /a.cfg -f /srv/conf.d && systemctl kill --kill-who=main --signal=USR2 haproxy.service"},
-		{HAProxy, "haproxy -W -f /a.cfg -p /run/h.pid", "supervisor.service", "haproxy -c -q -f /a.cfg && pkill -USR2 --pidfile /run/h.pid --exact haproxy"},
-		{Caddy, "caddy run", "", "caddy reload --adapter caddyfile --config /srv/Caddyfile"},
-		{Caddy, "caddy run --environ --config=/etc/caddy/Caddyfile", "", "caddy reload --adapter caddyfile --config /etc/caddy/Caddyfile"},
+func TestSavedCommandsGiveWayToTheUsualReload(t *testing.T) {
+	for _, c := range []struct {
+		command     string
+		found, want bool
+	}{
+		{"haproxy -c -q -f /a.cfg && systemctl kill --kill-who=main --signal=USR2 haproxy.service", true, true},
+		{"haproxy -c -q -f /a.cfg && pkill -USR2 --pidfile /run/h.pid --exact haproxy", false, false},
+		{"haproxy -c -q -f /a.cfg && pkill -USR2 --oldest --exact haproxy", false, true},
+		{"systemctl reload caddy.service", true, true},
+		{"systemctl reload caddy; logger reloaded", true, false},
 	} {
-		p := process{kind: c.kind, args: strings.Fields(c.args), dir: "/srv", unit: c.unit}
-		if got := p.describe().ReloadCommand(); got != c.want {
-			t.Errorf("%s: got %q, want %q", c.args, got, c.want)
+		if got := isGenerated(c.command, c.found); got != c.want {
+			t.Errorf("isGenerated(%q, %v) = %v, want %v", c.command, c.found, got, c.want)
 		}
 	}
 }

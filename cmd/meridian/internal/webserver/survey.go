@@ -2,79 +2,85 @@ package webserver
 
 import (
 	"context"
-	"encoding/json"
+	"net/netip"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 )
 
-var nginxLog = regexp.MustCompile(`(?:^|[\s;{}])access_log\s+["']?([^\s;"']+)`)
+// A Survey is what a server's configuration says about its ports and its access logs. The zero value knows nothing.
+type Survey struct {
+	Listeners []Listener
 
-// Logs returns the files to which the server writes its access log. If there are none, inJournal reports whether it is
-// likely to be in the journal of the server's unit.
-func (f Found) Logs(ctx context.Context) (files []string, inJournal bool) {
-	switch f.Kind {
-	case Nginx:
-		files = nginxLogs(ctx, f.Config)
-	case HAProxy:
-		files, inJournal = []string{"/var/log/haproxy.log"}, true
-	case Caddy:
-		files, inJournal = caddyLogs(ctx, f.Config)
+	Logs      []string      // the files of its access logs, without those that only repeat another
+	InJournal bool          // it logs requests, and they are likely to be in its unit's journal if they are in no file
+	Flush     time.Duration // how long it may buffer a line; 0 if it does not, or that has no bound
+	AllStatus bool          // it is known to log a request whatever the status is
+	Hazards   []string      // the settings that may keep a request from a file, with their remedies
+}
+
+// A Listener is a TCP port on which a server takes requests.
+type Listener struct {
+	Addr  netip.Addr // invalid for all addresses
+	Port  int
+	TLS   bool
+	Raw   bool     // it passes connections on, whatever their protocol is
+	Names []string // that it serves by name, with "*" as a wildcard
+	Any   bool     // it also serves other names
+}
+
+// Survey reads the server's configuration. It changes nothing.
+func (s Server) Survey(ctx context.Context) Survey {
+	if !s.CanInspect() {
+		return Survey{}
 	}
 
-	files = slices.DeleteFunc(files, func(path string) bool {
+	survey := s.driver(ctx).survey(ctx)
+	survey.Logs = slices.DeleteFunc(survey.Logs, func(path string) bool {
 		info, err := os.Stat(path)
 		return err != nil || !filepath.IsAbs(path) || !info.Mode().IsRegular()
 	})
 
-	slices.Sort(files)
-	return slices.Compact(files), inJournal && len(files) == 0 && f.Unit != ""
+	slices.Sort(survey.Logs)
+	survey.Logs = slices.Compact(survey.Logs)
+	return survey
 }
 
-// nginxLogs returns the targets of nginx's access_log directives, or the usual file if there are none.
-func nginxLogs(ctx context.Context, config string) (files []string) {
-	text, err := readNginx(ctx, config)
-	for _, m := range nginxLog.FindAllStringSubmatch(withoutComments(text), -1) {
-		files = append(files, m[1])
+// addHazard adds a hazard, unless the survey has it.
+func (s *Survey) addHazard(text string) {
+	if !slices.Contains(s.Hazards, text) {
+		s.Hazards = append(s.Hazards, text)
 	}
-
-	if files == nil && err == nil {
-		return []string{"/var/log/nginx/access.log"}
-	}
-	return files
 }
 
-// caddyLogs returns the files of Caddy's access logs, and reports whether it logs requests at all.
-func caddyLogs(ctx context.Context, config string) (files []string, logsRequests bool) {
-	var adapted struct {
-		Logging struct {
-			Logs map[string]struct {
-				Writer  struct{ Filename string }
-				Include []string
-			}
-		}
-		Apps struct {
-			HTTP struct {
-				Servers map[string]struct{ Logs *struct{} }
-			}
-		}
+// Serves reports whether the listener has a name among its own.
+func (l Listener) Serves(name string) bool {
+	return slices.ContainsFunc(l.Names, func(pattern string) bool {
+		matches, _ := filepath.Match(strings.ToLower(pattern), name)
+		return matches
+	})
+}
+
+// parseListener reads an address such as ":80", "*:80", "192.0.2.1:80", "[::]:80" or ":::80". ok is false for anything
+// else, such as a Unix socket or a range of ports.
+func parseListener(text string) (l Listener, ok bool) {
+	i := strings.LastIndexByte(text, ':')
+	host := strings.Trim(text[:max(i, 0)], "[]")
+
+	port, err := strconv.ParseUint(text[i+1:], 10, 16)
+	if err != nil {
+		return l, false
 	}
 
-	out, err := shell(ctx, caddyCommand("adapt", config))
-	if err != nil || json.Unmarshal(out, &adapted) != nil {
-		return nil, false
+	l.Port = int(port)
+	switch addr, err := netip.ParseAddr(host); {
+	case host == "localhost":
+		l.Addr = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	case err == nil && !addr.IsUnspecified():
+		l.Addr = addr
 	}
-
-	for _, log := range adapted.Logging.Logs {
-		if slices.ContainsFunc(log.Include, func(name string) bool { return strings.HasPrefix(name, "http.log.access") }) {
-			files = append(files, log.Writer.Filename)
-		}
-	}
-
-	for _, server := range adapted.Apps.HTTP.Servers {
-		logsRequests = logsRequests || server.Logs != nil
-	}
-	return files, logsRequests
+	return l, true
 }

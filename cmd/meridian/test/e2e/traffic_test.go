@@ -331,7 +331,7 @@ func (l *trafficLab) startServer(name, meridian string) (flag string) {
 	).Replace(pages)
 
 	web := webserver.Server{Kind: name, Config: config, Dir: l.dir}
-	line, _ := web.Line(l.T.Context())
+	line, _ := web.Line()
 	l.Must(web.Prepare())
 
 	fill := strings.NewReplacer(

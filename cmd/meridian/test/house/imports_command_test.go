@@ -49,11 +49,17 @@ var commandImports = importRules{
 		"cmd/meridian/client/internal/cli", "cmd/meridian/client/internal/logfeed", "policy", "web/api",
 	},
 	"cmd/meridian/client/internal/logfeed": {
-		"cmd/meridian/accesslog", "cmd/meridian/client/internal/cli", "cmd/meridian/internal/shipper", "policy",
-		"web/api",
+		"cmd/meridian/accesslog", "cmd/meridian/client/internal/cli", "cmd/meridian/client/internal/logproof",
+		"cmd/meridian/internal/shipper", "policy", "web/api",
 	},
+	"cmd/meridian/client/internal/logproof": {
+		"cmd/meridian/accesslog", "cmd/meridian/client/internal/marker", "cmd/meridian/internal/shipper",
+		"cmd/meridian/internal/webserver", "policy", "web/api",
+	},
+	"cmd/meridian/client/internal/marker": {"cmd/meridian/internal/shipper", "cmd/meridian/internal/webserver", "web/api"},
 	"cmd/meridian/client/internal/sidecar": {
 		"cmd/meridian/accesslog", "cmd/meridian/client/internal/cli", "cmd/meridian/client/internal/logfeed",
+		"cmd/meridian/client/internal/logproof", "cmd/meridian/client/internal/marker",
 		"cmd/meridian/internal/localaddr", "cmd/meridian/internal/webserver", "policy", "web/api",
 	},
 	"cmd/meridian/client/internal/sidecarcmd": {

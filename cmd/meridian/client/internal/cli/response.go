@@ -75,6 +75,22 @@ func IsErrorKind(err error, kind string) bool {
 	return errors.As(err, &r) && r.Kind == kind
 }
 
+// RefusesField reports whether err refuses a field of a request, as a node of an earlier release does with one that it does
+// not know. The node has then recorded nothing.
+func RefusesField(err error, name string) bool {
+	refusal, ok := errors.AsType[*APIError](err)
+	if !ok {
+		return false
+	}
+
+	for _, p := range refusal.Problems {
+		if strings.HasSuffix(p.Pointer, "/"+name) {
+			return true
+		}
+	}
+	return false
+}
+
 // WithFileName records the uploaded file's name in an API error, so that its problems print as file:line. It returns
 // err.
 func WithFileName(file string, err error) error {

@@ -3,15 +3,19 @@
 package logfeed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logproof"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/shipper"
+	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
 // MaxSource is the most bytes in the name of a source.
@@ -23,6 +27,11 @@ const busyFor = time.Minute
 
 // retryAfterRefusal is the pause after a node has refused a feed, which it may do to a whole fleet.
 const retryAfterRefusal = 5 * time.Second
+
+// droppedFor is how long a journal counts as dropping lines after it has said so. It does that every 30 s by default.
+const droppedFor = 65 * time.Second
+
+var errDropped = errors.New("journald drops lines above its rate limit; give the unit LogRateLimitIntervalSec=1s and LogRateLimitBurst=1000000")
 
 // The subjects of Feed.Notify that are reported after every period. The others are reported only with an error.
 const (
@@ -45,10 +54,15 @@ type Feed struct {
 	Persistent bool
 	// IdleInterval is the time between reports while there are no requests. The default is a second.
 	IdleInterval time.Duration
+	// Verifier, if set, shows that the logs are live. It must also be the Witness.
+	Verifier *logproof.Verifier
+
+	droppedAt atomic.Int64 // when journald last said that it had dropped lines, in Unix seconds
 
 	preparedAt time.Time // when the endpoint was last found and the probes' traits were read; zero if that is due
 	retryAt    time.Time // before which nothing is sent
-	refusedAt  time.Time // when a node last refused counts of errors
+
+	refusedAt map[string]time.Time // when a node last refused each of the laterFields
 }
 
 // Run follows the logs until ctx is done. Unless the feed is persistent, it also returns when standard input ends, if a
@@ -76,8 +90,8 @@ func (f *Feed) Run(ctx context.Context) error {
 		}
 
 		to := time.Now().Truncate(time.Second)
-		unread := pollAll(inputs)
-		if !f.Quiet() {
+		missing, unread := pollAll(inputs)
+		if !f.Quiet() || (f.Verifier != nil && f.Verifier.Busy()) {
 			lastRequest = time.Now()
 		}
 
@@ -86,7 +100,7 @@ func (f *Feed) Run(ctx context.Context) error {
 			continue
 		}
 
-		f.closePeriod(from, to, unread)
+		f.closePeriod(from, to, missing, unread)
 		from = to
 		if time.Now().Before(f.retryAt) {
 			continue
@@ -123,12 +137,17 @@ func (f *Feed) settle(err error) error {
 func (f *Feed) finish(ctx context.Context) error {
 	now := time.Now()
 	f.EndReplay()
-	f.closePeriod(now, now, nil)
+	f.closePeriod(now, now, nil, nil)
 	return f.send(ctx)
 }
 
-// closePeriod ends a period, and reports the problems with its logs.
-func (f *Feed) closePeriod(from, to time.Time, unread error) {
+// closePeriod ends a period, and reports the problems with its logs. missing and unread are as from pollAll.
+func (f *Feed) closePeriod(from, to time.Time, missing, unread error) {
+	if f.Verifier == nil || f.isRefused(proofField) { // only a proof can say that the other logs have it all
+		missing, unread = nil, errors.Join(unread, missing)
+	}
+
+	f.Proof = f.proof(missing)
 	for log, bad := range f.ClosePeriod(from, to, unread == nil) {
 		f.Notify("format of "+log, fmt.Errorf("%s: %w; such lines count as requests from an unknown client: %s", log, bad.Err, cli.QuoteExcerpt(bad.Line)))
 	}
@@ -136,11 +155,43 @@ func (f *Feed) closePeriod(from, to time.Time, unread error) {
 	if unread != nil {
 		unread = fmt.Errorf("%w; Meridian cannot tell how much traffic this endpoint gets until all of its access logs can be read and written", unread)
 	}
-	f.Notify(Reading, unread)
+	if missing != nil {
+		missing = fmt.Errorf("%w; the other logs are still reported. If that one is retired, name the others with --log", missing)
+	}
+	f.Notify(Reading, cmp.Or(unread, missing))
+
+	if f.dropsLines() {
+		f.Notify("journal", errDropped)
+	}
 
 	var unparsable error
 	if files := f.Unparsable(); files != nil {
 		unparsable = fmt.Errorf("no recent line of %s is in a known format, so errors go unnoticed", strings.Join(files, ", "))
 	}
 	f.Notify(Parsing, unparsable)
+}
+
+// proof returns the proof for a heartbeat, or nil if the feed gives none. What marks do not settle counts against the logs.
+func (f *Feed) proof(missing error) *tail.Proof {
+	if f.Verifier == nil {
+		return nil
+	}
+
+	p := f.Verifier.Proof()
+	switch {
+	case p.Problem != "" || p.Unverified == "":
+	case missing != nil:
+		p.Problem = missing.Error()
+	case f.dropsLines():
+		p.Problem = errDropped.Error()
+	}
+	return &p
+}
+
+// dropsLines reports whether journald has recently dropped lines.
+func (f *Feed) dropsLines() bool { return time.Since(time.Unix(f.droppedAt.Load(), 0)) < droppedFor }
+
+// LosesLines reports whether the logs are known to lack some requests.
+func (f *Feed) LosesLines() bool {
+	return f.dropsLines() || (f.Verifier != nil && f.Verifier.Proof().Problem != "")
 }

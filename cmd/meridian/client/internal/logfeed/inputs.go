@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os/exec"
+	"regexp"
 	"strings"
+	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/accesslog"
 )
@@ -41,7 +44,7 @@ func (f *Feed) open(ctx context.Context) (inputs []input, ended <-chan error, _ 
 				ended = done
 			}
 		case isJournal:
-			j := &journal{ctx: ctx, unit: unit, yield: count}
+			j := &journal{ctx: ctx, unit: unit, yield: count, dropped: func() { f.droppedAt.Store(time.Now().Unix()) }}
 			j.start()
 			inputs = append(inputs, j)
 		default:
@@ -55,12 +58,36 @@ func (f *Feed) open(ctx context.Context) (inputs []input, ended <-chan error, _ 
 	return inputs, ended, nil
 }
 
-// pollAll polls every input.
-func pollAll(inputs []input) (err error) {
-	for _, in := range inputs {
-		err = errors.Join(err, in.poll())
+// Watch passes the logs' new lines to the Witness, and sends nothing. It reads the files whenever read is called, until ctx is
+// done or stop is called.
+func (f *Feed) Watch(ctx context.Context) (read, stop func(), _ error) {
+	ctx, cancel := context.WithCancel(ctx)
+	inputs, _, err := f.open(ctx)
+	read = func() { _, _ = pollAll(inputs) } // a log that cannot be read shows no line
+	stop = func() {
+		cancel()
+		closeAll(inputs)
 	}
-	return err
+	return read, stop, err
+}
+
+// pollAll polls every input. It returns the errors for files that do not exist as missing, unless no log does, and the others
+// as unread.
+func pollAll(inputs []input) (missing, unread error) {
+	count := 0
+	for _, in := range inputs {
+		if err := in.poll(); errors.Is(err, fs.ErrNotExist) {
+			missing = errors.Join(missing, err)
+			count++
+		} else {
+			unread = errors.Join(unread, err)
+		}
+	}
+
+	if count == len(inputs) {
+		return nil, missing
+	}
+	return missing, unread
 }
 
 // closeAll closes every input.
@@ -111,20 +138,25 @@ func (in *pipe) close() {}
 
 // A journal is what a systemd unit logs, as journalctl prints it.
 type journal struct {
-	ctx   context.Context // ends journalctl
-	unit  string
-	yield func(line string)
-	done  chan error
+	ctx     context.Context // ends journalctl
+	unit    string
+	yield   func(line string)
+	dropped func() // is called when journald says that it has dropped lines
+	done    chan error
 }
+
+// journald reports the lines that it has dropped in a message of its own, with this ID and text.
+const droppedMessage = "a596d6fe7bfa4994828e72309e95d61e"
+
+var droppedLine = regexp.MustCompile(`^Suppressed \d+ messages from \S+$`)
+
+// serviceName returns the full name of a service.
+func serviceName(unit string) string { return strings.TrimSuffix(unit, ".service") + ".service" }
 
 // JournalCommand returns the command that prints the last lines of a unit. more holds further arguments.
 func JournalCommand(ctx context.Context, unit string, lines int, more ...string) *exec.Cmd {
-	if !strings.HasSuffix(unit, ".service") {
-		unit += ".service"
-	}
-
 	// --unit would add systemd's own messages about the unit, which would count as requests.
-	args := []string{"_SYSTEMD_UNIT=" + unit, fmt.Sprint("--lines=", lines), "--output=cat", "--quiet"}
+	args := []string{"_SYSTEMD_UNIT=" + serviceName(unit), fmt.Sprint("--lines=", lines), "--output=cat", "--quiet"}
 	return exec.CommandContext(ctx, "journalctl", append(args, more...)...)
 }
 
@@ -137,7 +169,7 @@ func (in *journal) start() {
 // follow reads from journalctl until it ends.
 func (in *journal) follow() error {
 	var complaint bytes.Buffer
-	cmd := JournalCommand(in.ctx, in.unit, 0, "--follow")
+	cmd := JournalCommand(in.ctx, in.unit, 0, "--follow", "+", "MESSAGE_ID="+droppedMessage, "OBJECT_SYSTEMD_UNIT="+serviceName(in.unit))
 	cmd.Stderr = &complaint
 
 	out, err := cmd.StdoutPipe()
@@ -148,8 +180,17 @@ func (in *journal) follow() error {
 		return fmt.Errorf("cannot follow the journal of %s: %w", in.unit, err)
 	}
 
-	err = errors.Join(accesslog.ReadLines(out, in.yield), cmd.Wait())
+	err = errors.Join(accesslog.ReadLines(out, in.take), cmd.Wait())
 	return fmt.Errorf("journalctl has stopped following %s (%v): %s", in.unit, err, bytes.TrimSpace(complaint.Bytes()))
+}
+
+// take passes on a line from journalctl.
+func (in *journal) take(line string) {
+	if droppedLine.MatchString(line) {
+		in.dropped()
+	} else {
+		in.yield(line)
+	}
 }
 
 func (in *journal) poll() error {

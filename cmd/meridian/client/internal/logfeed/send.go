@@ -4,16 +4,28 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// offerErrorsAfter is how long counts of errors are left out after a node has refused them.
-const offerErrorsAfter = 15 * time.Second
+// The fields of an observation that nodes of earlier releases refuse.
+const (
+	errorsField = "errors"
+	proofField  = "proof"
+)
+
+// laterFields says what is lost while a node refuses each of those.
+var laterFields = map[string]string{
+	errorsField: "a node of an earlier release does not accept counts of errors, so they are not measured until it is upgraded",
+	proofField:  "a node of an earlier release does not ask for proof that the logs are live, so they are not verified until it is upgraded",
+}
+
+// offerAgainAfter is how long a field is left out after a node has refused it.
+const offerAgainAfter = 15 * time.Second
 
 // send sends the backlog. It keeps what no node accepts for the next call.
 func (f *Feed) send(ctx context.Context) error {
@@ -21,17 +33,7 @@ func (f *Feed) send(ctx context.Context) error {
 		return err
 	}
 
-	err := f.Send(func(batch []policy.Observation) error {
-		withErrors := time.Since(f.refusedAt) >= offerErrorsAfter
-		err := f.put(ctx, batch, withErrors)
-		if withErrors && refusesErrors(err) {
-			f.refusedAt = time.Now()
-			f.Notify("errors", errors.New("a node of an earlier release does not accept counts of errors, so they are not measured until it is upgraded"))
-			err = f.put(ctx, batch, false)
-		}
-		return err
-	})
-
+	err := f.Send(func(batch []policy.Observation) error { return f.putAccepted(ctx, batch) })
 	switch {
 	case err == nil || cli.IsTransient(err):
 	case cli.IsErrorKind(err, "invalid"): // as after a wrong clock; it would hold up all later counts
@@ -43,9 +45,33 @@ func (f *Feed) send(ctx context.Context) error {
 	return err
 }
 
-// put sends one batch, with or without its counts of errors.
-func (f *Feed) put(ctx context.Context, batch []policy.Observation, withErrors bool) error {
+// putAccepted sends one batch, and again without each of the laterFields that the node refuses.
+func (f *Feed) putAccepted(ctx context.Context, batch []policy.Observation) error {
+	err := f.put(ctx, batch)
+	for range laterFields {
+		for field, loss := range laterFields {
+			if f.isRefused(field) || !cli.RefusesField(err, field) {
+				continue
+			}
+
+			if f.refusedAt == nil {
+				f.refusedAt = map[string]time.Time{}
+			}
+			f.refusedAt[field] = time.Now()
+			f.Notify(field, errors.New(loss))
+			err = f.put(ctx, batch)
+		}
+	}
+	return err
+}
+
+// isRefused reports whether a node has recently refused a field.
+func (f *Feed) isRefused(field string) bool { return time.Since(f.refusedAt[field]) < offerAgainAfter }
+
+// put sends one batch, without the fields that were refused.
+func (f *Feed) put(ctx context.Context, batch []policy.Observation) error {
 	var body api.Observations
+	proves := false
 	for _, one := range batch {
 		out := api.Observation{At: one.At, Count: one.Count, Endpoint: one.Endpoint, Service: one.Service, Source: one.Source}
 		if one.Heartbeat > 0 {
@@ -53,24 +79,27 @@ func (f *Feed) put(ctx context.Context, batch []policy.Observation, withErrors b
 		} else {
 			out.Client = one.Client.String()
 		}
-		if withErrors && one.HasStatus {
+		if one.HasStatus && !f.isRefused(errorsField) {
 			out.Errors = &one.Errors
+		}
+		if p := one.Proof; p != nil && !f.isRefused(proofField) {
+			out.Proof, proves = renderProof(p), true
 		}
 		body.Observations = append(body.Observations, out)
 	}
 
-	_, err := cli.ReadResponse(f.Conn.PutObservations(ctx, body))
+	taken, _, err := cli.Decode[api.ObservationsTaken](cli.ReadResponse(f.Conn.PutObservations(ctx, body)))
+	if err == nil && (proves || f.isRefused(proofField)) {
+		f.Verifier.SetPending(taken.Pending)
+	}
 	return cli.WithoutLineNumbers(err)
 }
 
-// refusesErrors reports whether err refuses the field "errors" of an observation. The node has then recorded nothing.
-func refusesErrors(err error) bool {
-	if refusal, ok := errors.AsType[*cli.APIError](err); ok {
-		for _, p := range refusal.Problems {
-			if strings.HasSuffix(p.Pointer, "/errors") {
-				return true
-			}
-		}
+// renderProof converts a proof to its API form.
+func renderProof(p *tail.Proof) *api.LogProof {
+	out := &api.LogProof{Problem: p.Problem, Unverified: p.Unverified, Waived: p.Waived}
+	if p.Until != 0 {
+		out.Until = time.Unix(p.Until, 0).UTC()
 	}
-	return false
+	return out
 }

@@ -1,30 +1,15 @@
 package sidecar
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"net/http"
-	"os"
-	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/accesslog"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logfeed"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/web/api"
-)
-
-const (
-	sampleBytes = 256 << 10 // of the end of a file
-	sampleLines = 500       // of a journal
-
-	// maxClockError is how far a server's clock may be from the nodes', for its counts to be used in a drain's verdict.
-	maxClockError = 10 * time.Second
 )
 
 // A Checker tries the jobs of a sidecar, beside one that may be running. It records nothing in the cluster.
@@ -59,126 +44,56 @@ func (c Checker) checkIn(ctx context.Context, loads []api.SidecarLoad) (api.Side
 	return orders, explain(err)
 }
 
-// Check tries a job, and returns what it found. running says whether the sidecar has been started.
-func (c Checker) Check(ctx context.Context, job string, running bool) (string, error) {
+// A Finding is what the check of a job has found.
+type Finding struct {
+	Text     string   `json:"text"`
+	Doubtful bool     `json:"doubtful,omitempty"` // no step has failed, but the job does not have its effect
+	Warnings []string `json:"warnings,omitempty"` // what should be changed
+}
+
+// Check takes the steps of a job that can fail, and returns what it found. running says whether the sidecar has been started.
+func (c Checker) Check(ctx context.Context, job string, running bool) (f Finding, err error) {
 	switch job {
 	case feed.JobLogs:
-		return c.checkLogs(ctx)
+		return c.checkLogs(ctx, false)
 	case feed.JobClose:
-		return c.checkClose(ctx)
+		return c.checkClose(ctx, false)
 	case feed.JobRegister:
-		return c.checkRegistration(ctx, running)
+		f.Text, err = c.checkRegistration(ctx, running)
+	default:
+		f.Text, err = c.checkLoad(ctx)
 	}
-	return c.checkLoad(ctx)
+	return f, err
 }
 
-// checkLogs checks that the logs can be read and understood, and that a node would accept their counts.
-func (c Checker) checkLogs(ctx context.Context) (string, error) {
-	var found []string
-	for _, entry := range c.s.cfg.Logs {
-		service, log := SplitLog(entry)
-		res, err := cli.ReadResponse(c.s.reports.GetProbeTraits(ctx, &api.GetProbeTraitsParams{Service: service}))
-		if err != nil {
-			return "", explain(err)
-		}
-		if at, err := http.ParseTime(res.Header.Get("Date")); err == nil && time.Since(at).Abs() > maxClockError {
-			return "", fmt.Errorf("this machine's clock differs from the node's by %v; run NTP on both", time.Since(at).Abs().Round(time.Second))
-		}
-
-		text, err := checkLog(ctx, log)
-		if err != nil {
-			return "", err
-		}
-		found = append(found, text)
-	}
-	return strings.Join(found, "; "), nil
-}
-
-// checkLog describes the last lines of a log, and returns an error if most of them are not understood.
-func checkLog(ctx context.Context, log string) (string, error) {
-	if log == logfeed.Stdin {
-		return "standard input cannot be checked", nil
-	}
-
-	sample, err := readSample(ctx, log)
-	if err != nil {
-		return "", err
-	}
-
-	requests, unknown, example := 0, 0, ""
-	for line := range strings.Lines(string(sample)) {
-		switch _, err := accesslog.Parse(line); {
-		case err == nil:
-			requests++
-		case errors.Is(err, accesslog.ErrFormat):
-			unknown, example = unknown+1, line
-		}
-	}
-
+// Try is like Check for the jobs logs and close, but also sends the server requests to see their effect.
+func (c Checker) Try(ctx context.Context, job string) (f Finding, err error) {
 	switch {
-	case unknown > requests && !strings.HasPrefix(log, logfeed.JournalPrefix): // a journal has the server's other messages too
-		return "", fmt.Errorf("%s: %w: %s", log, accesslog.ErrFormat, cli.QuoteExcerpt(example))
-	case requests == 0:
-		return log + " can be read, but has no request yet, so its format is not checked", nil
+	case job == feed.JobLogs:
+		return c.checkLogs(ctx, true)
+	case job != feed.JobClose || !c.s.cfg.Has(job):
+		return f, fmt.Errorf("the sidecar cannot try the job %q", job)
+	case !c.s.running:
+		return c.checkClose(ctx, true)
 	}
-	return log + " has requests in a known format", nil
-}
 
-// readSample returns the last whole lines of a file or a journal.
-func readSample(ctx context.Context, log string) ([]byte, error) {
-	if unit, ok := strings.CutPrefix(log, logfeed.JournalPrefix); ok {
-		out, err := logfeed.JournalCommand(ctx, unit, sampleLines).Output()
-		if err != nil {
-			return nil, fmt.Errorf("cannot read the journal of %s: %w", unit, err)
+	ran := c.s.closer.interrupt(ctx, func() error {
+		f, err = c.checkClose(ctx, true)
+		if f.Doubtful {
+			return errors.New(f.Text)
 		}
-		return out, nil
+		return nil
+	})
+	if !ran {
+		return f, ctx.Err()
 	}
-
-	follower, err := accesslog.Open(log) // it refuses a pipe, whose opening would block
-	if err != nil {
-		return nil, err
-	}
-	follower.Close()
-
-	f, err := os.Open(log)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-
-	_, err = f.Seek(-sampleBytes, io.SeekEnd)
-	whole := err != nil // the file is shorter
-
-	sample, err := io.ReadAll(io.LimitReader(f, sampleBytes))
-	if !whole {
-		_, sample, _ = bytes.Cut(sample, []byte("\n"))
-	}
-	return sample, err
+	return f, err
 }
 
-// checkClose checks the web server's configuration, and reloads it.
-func (c Checker) checkClose(ctx context.Context) (string, error) {
-	web := c.s.cfg.Web()
-	if err := web.Inspect(ctx); err != nil {
-		return "", err
-	}
-	if web.IsToldToClose() {
-		return "the web server has been told to close its connections, so it is not reloaded now", nil
-	}
-	if err := web.Rehearse(ctx); err != nil {
-		return "", err
-	}
-	if err := web.KeepAlive(ctx); err != nil {
-		return "", err
-	}
-
-	switch {
-	case web.CanInspect():
-		return "the line is in place, and " + web.Kind + " has reloaded", nil
-	case web.Kind != "":
-		return web.Kind + " has reloaded, but without --web-server-config, its line is not checked", nil
-	}
-	return "the command succeeds with MERIDIAN_CONNECTIONS=keep-alive", nil
+// Reboot reports whether the cluster lets the server drain itself for a reboot, and returns why not in some pool, or "".
+func (c Checker) Reboot(ctx context.Context) (allowed bool, problem string) {
+	orders, _ := c.checkIn(ctx, nil) // Admission reports the error
+	return orders.MayReboot, orders.RebootProblem
 }
 
 // checkRegistration waits until a running sidecar has registered.
@@ -201,11 +116,11 @@ func (c Checker) checkRegistration(ctx context.Context, running bool) (string, e
 	}
 }
 
-// checkLoad checks that each log's rate belongs to one endpoint.
+// checkLoad checks that each service's rate belongs to one endpoint.
 func (c Checker) checkLoad(ctx context.Context) (string, error) {
 	var loads []api.SidecarLoad
-	for _, entry := range c.s.cfg.Logs {
-		service, _ := SplitLog(entry)
+	_, services := c.s.cfg.splitLogs()
+	for _, service := range services {
 		loads = append(loads, api.SidecarLoad{Service: service, Rate: new(0.0)})
 	}
 

@@ -21,6 +21,9 @@ const (
 	minInterval = 50 * time.Millisecond
 	maxInterval = time.Minute
 
+	// offerAgainAfter is how long warnings are left out after a node has refused them.
+	offerAgainAfter = time.Minute
+
 	// moveInterval is the least time between two moves away from a node that is behind. It may be the only one in reach.
 	moveInterval = 15 * time.Second
 )
@@ -37,7 +40,14 @@ func (s *Sidecar) keepCheckingIn(ctx context.Context) {
 			s.problems.set("check-in", "", err)
 		}
 		if s.closer != nil {
-			s.closer.tell(order{answered: err == nil, close: orders.Close, drained: orders.Drained})
+			fresh := orders.Rebooting && !s.leaving.Load() // a server that has just booted has no clients to send away
+			s.closer.tell(order{answered: err == nil, close: orders.Close && !fresh, drained: orders.Drained, failed: orders.Failed})
+		}
+		if err == nil {
+			s.mayReboot.Store(orders.MayReboot)
+		}
+		if orders.Rebooting {
+			signal(s.rebooted)
 		}
 		if isUnknownServer(err) || (err == nil && (orders.Leaving || !s.isListed(orders.Endpoints))) {
 			signal(s.unregistered)
@@ -64,12 +74,13 @@ func (s *Sidecar) nextCheckIn(orders api.SidecarOrders, err error) time.Duration
 
 // checkIn reports the jobs. After a refusal, or a reply from a node that is behind, the next call asks another node first.
 func (s *Sidecar) checkIn(ctx context.Context) (api.SidecarOrders, error) {
-	report := api.SidecarReport{Server: s.id.Server, Loads: s.loads()}
-	for _, job := range s.cfg.Jobs() {
-		report.Jobs = append(report.Jobs, api.SidecarJob{Name: job, Problem: s.problems.of(job)})
-	}
-
+	report := api.SidecarReport{Server: s.id.Server, Jobs: s.jobs(), Loads: s.loads()}
 	orders, res, err := cli.Decode[api.SidecarOrders](cli.ReadResponse(s.reports.CheckInSidecar(ctx, report)))
+	if cli.RefusesField(err, "warning") {
+		s.refusedAt = time.Now()
+		report.Jobs = s.jobs()
+		orders, res, err = cli.Decode[api.SidecarOrders](cli.ReadResponse(s.reports.CheckInSidecar(ctx, report)))
+	}
 	if err != nil {
 		s.reports.PreferNext()
 		return api.SidecarOrders{}, explain(err)
@@ -85,6 +96,23 @@ func (s *Sidecar) checkIn(ctx context.Context) (api.SidecarOrders, error) {
 	}
 	s.problems.set("load", "", err) // the node has recorded it already
 	return orders, nil
+}
+
+// jobs returns the state of each job.
+func (s *Sidecar) jobs() (list []api.SidecarJob) {
+	names := s.cfg.Jobs()
+	if s.mayReboot.Load() {
+		names = append(names, feed.JobReboot)
+	}
+
+	for _, name := range names {
+		job := api.SidecarJob{Name: name, Problem: s.problems.of(name)}
+		if name == feed.JobClose && time.Since(s.refusedAt) >= offerAgainAfter {
+			job.Warning = s.closer.warning()
+		}
+		list = append(list, job)
+	}
+	return list
 }
 
 // isListed reports whether some endpoints include this server's in each of its pools.

@@ -3,8 +3,11 @@ package sidecar
 import (
 	"context"
 	"log/slog"
+	"strings"
+	"sync/atomic"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/policy/feed"
 )
 
@@ -29,8 +32,8 @@ type webServer interface {
 	Prepare() error
 	Inspect(context.Context) error
 	MayBeClosing() bool
-	Close(context.Context) error
-	KeepAlive(context.Context) error
+	Advice(context.Context) []string
+	Set(context.Context, webserver.Mode) error
 	RepeatEvery() time.Duration
 }
 
@@ -39,6 +42,7 @@ type order struct {
 	answered bool // a node accepted it
 	close    bool
 	drained  bool // a drain is why it should close
+	failed   bool // its probes fail
 }
 
 // A closer makes a web server follow the orders.
@@ -47,20 +51,53 @@ type closer struct {
 	log      *slog.Logger
 	problems *problems
 	orders   chan order // holds the latest
+	tasks    chan func()
+	advice   atomic.Pointer[string]
 
-	wanted bool          // the server should be closing its connections
+	wanted webserver.Mode
 	toldAt time.Time     // when it was last told to
 	hold   time.Duration // how long it goes on after that
 
-	closing    bool // the last reload made it close them
-	unsure     bool // a reload has failed, or an earlier process has left it closing
+	mode       webserver.Mode // of the last reload
+	unsure     bool           // a reload has failed, or an earlier process has left it closing
 	reloadedAt time.Time
 	pause      time.Duration // between a failed reload and the next
 	inspectAt  time.Time
+	doubt      string // why the last trial has had no effect
 }
 
 func newCloser(web webServer, log *slog.Logger, p *problems) *closer {
-	return &closer{web: web, log: log, problems: p, orders: make(chan order, 1), unsure: web.MayBeClosing()}
+	c := &closer{web: web, log: log, problems: p, orders: make(chan order, 1), tasks: make(chan func()), unsure: web.MayBeClosing()}
+	c.advice.Store(new(""))
+	return c
+}
+
+// warning returns what should be changed about the server, or "".
+func (c *closer) warning() string { return *c.advice.Load() }
+
+// interrupt runs a trial of the server between two reloads, and reports whether it could before ctx was done. The trial
+// returns an error if the server did not follow it, which the cluster is then told.
+func (c *closer) interrupt(ctx context.Context, trial func() error) bool {
+	done := make(chan struct{})
+	task := func() {
+		defer close(done)
+
+		c.doubt = ""
+		if err := trial(); err != nil {
+			c.doubt = "at the last set-up, " + err.Error()
+		}
+
+		c.unsure = c.unsure || (c.mode == webserver.KeepAlive && c.web.MayBeClosing())
+		c.inspectAt = time.Time{}
+	}
+
+	select {
+	case c.tasks <- task:
+		<-done
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }
 
 // tell passes on an order, without waiting for a reload. Only one goroutine may call it.
@@ -86,6 +123,8 @@ func (c *closer) run(ctx context.Context) {
 			return
 		case o := <-c.orders:
 			c.decide(o, time.Now())
+		case task := <-c.tasks:
+			task()
 		case <-time.After(c.nextLook()):
 		}
 	}
@@ -93,7 +132,7 @@ func (c *closer) run(ctx context.Context) {
 
 // nextLook returns how soon the closer has something to do without a new order.
 func (c *closer) nextLook() time.Duration {
-	if c.unsure || c.closing {
+	if c.unsure || c.mode != webserver.KeepAlive {
 		return minPause
 	}
 	return inspectRetry
@@ -101,16 +140,27 @@ func (c *closer) nextLook() time.Duration {
 
 // decide sets what the server should do after an order.
 func (c *closer) decide(o order, now time.Time) {
-	wanted := o.answered && (o.close || (c.wanted && now.Sub(c.toldAt) < c.hold))
+	wasClosing := c.wanted != webserver.KeepAlive
+	closing := o.answered && (o.close || (wasClosing && now.Sub(c.toldAt) < c.hold))
 	if !o.answered {
 		c.toldAt, c.pause = time.Time{}, 0 // what follows is no relapse, and keep-alive must not wait
 	}
 
-	switch begins := wanted && !c.wanted; {
+	begins := closing && !wasClosing
+	switch {
 	case begins && (o.drained || now.Sub(c.toldAt) > relapsePeriod):
 		c.hold = 0
 	case begins:
 		c.hold = min(max(2*c.hold, minHold), maxHold)
+	}
+
+	// Only a server that has just failed closes at once. One that flaps may be serving clients again at any moment.
+	wanted := webserver.KeepAlive
+	switch {
+	case closing && o.failed && ((begins && c.hold == 0) || c.wanted == webserver.AtOnce):
+		wanted = webserver.AtOnce
+	case closing:
+		wanted = webserver.Gently
 	}
 
 	if wanted != c.wanted {
@@ -124,18 +174,18 @@ func (c *closer) decide(o order, now time.Time) {
 // apply reloads the server if that is due.
 func (c *closer) apply(ctx context.Context, now time.Time) {
 	every, since := c.web.RepeatEvery(), now.Sub(c.reloadedAt)
-	changes := c.unsure || c.closing != c.wanted
-	repeats := c.wanted && every > 0 && since >= every
+	changes := c.unsure || c.mode != c.wanted
+	repeats := c.wanted != webserver.KeepAlive && every > 0 && since >= every
 	if (!changes && !repeats) || since < c.pause {
 		return
 	}
 
-	reload, text := c.web.KeepAlive, "keep-alive is on again"
-	if c.wanted {
-		reload, text = c.web.Close, "the web server now closes its connections, so that its clients look for another"
+	text := "the web server now closes its connections, so that its clients look for another"
+	if c.wanted == webserver.KeepAlive {
+		text = "keep-alive is on again"
 	}
 
-	err := reload(ctx)
+	err := c.web.Set(ctx, c.wanted)
 	c.problems.set("reload", feed.JobClose, err)
 	c.reloadedAt, c.unsure = now, err != nil
 	if err != nil {
@@ -143,13 +193,14 @@ func (c *closer) apply(ctx context.Context, now time.Time) {
 		return
 	}
 
-	c.closing, c.pause = c.wanted, 0
+	c.mode, c.pause = c.wanted, 0
 	if changes {
+		c.inspectAt = time.Time{}
 		c.log.Info(text)
 	}
 }
 
-// inspect checks that the server's configuration includes the sidecar's file, if that is due.
+// inspect checks that the server's configuration includes the sidecar's file, and looks for advice, if that is due.
 func (c *closer) inspect(ctx context.Context, now time.Time) {
 	if now.Before(c.inspectAt) {
 		return
@@ -161,6 +212,15 @@ func (c *closer) inspect(ctx context.Context, now time.Time) {
 	}
 	if ctx.Err() != nil {
 		return
+	}
+
+	advice := c.web.Advice(ctx)
+	if c.doubt != "" {
+		advice = append(advice, c.doubt)
+	}
+	if text := strings.Join(advice, "; "); *c.advice.Swap(&text) != text && text != "" {
+		c.log.Warn(text)
+		signal(c.problems.news)
 	}
 
 	c.problems.set("configuration", feed.JobClose, err)

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/policy/feed"
 )
 
@@ -26,11 +27,13 @@ func (s *recordedServer) Prepare() error                  { return nil }
 func (s *recordedServer) Inspect(context.Context) error   { return nil }
 func (s *recordedServer) MayBeClosing() bool              { return s.closing }
 func (s *recordedServer) RepeatEvery() time.Duration      { return s.repeat }
-func (s *recordedServer) Close(context.Context) error     { return s.reload("close") }
-func (s *recordedServer) KeepAlive(context.Context) error { return s.reload("keep") }
+func (s *recordedServer) Advice(context.Context) []string { return nil }
 
-func (s *recordedServer) reload(what string) error {
-	s.reloads = append(s.reloads, fmt.Sprintf("%s@%.0f", what, time.Since(s.start).Seconds()))
+// modeNames has the word by which each mode is recorded.
+var modeNames = map[webserver.Mode]string{webserver.KeepAlive: "keep", webserver.Gently: "gently", webserver.AtOnce: "close"}
+
+func (s *recordedServer) Set(_ context.Context, mode webserver.Mode) error {
+	s.reloads = append(s.reloads, fmt.Sprintf("%s@%.0f", modeNames[mode], time.Since(s.start).Seconds()))
 	if s.broken {
 		return errors.New("it is not running")
 	}
@@ -40,7 +43,7 @@ func (s *recordedServer) reload(what string) error {
 // ordersByLetter has the orders of a script: serving, failed, drained, and no answer.
 var ordersByLetter = map[rune]order{
 	's': {answered: true},
-	'f': {answered: true, close: true},
+	'f': {answered: true, close: true, failed: true},
 	'd': {answered: true, close: true, drained: true},
 	'-': {},
 }
@@ -57,9 +60,10 @@ func TestCloserFollowsOrders(t *testing.T) {
 		{"no answer", recordedServer{}, "f-f-", "close@0 keep@10 close@20 keep@30"},
 		{"the sidecar stops", recordedServer{}, "ff", "close@0 keep@20"},
 		{"an earlier one was killed", recordedServer{closing: true}, "ss", "keep@0"},
-		{"a server that flaps", recordedServer{}, "fsfsfssss", "close@0 keep@10 close@20 keep@70"},
-		{"no answer after a relapse", recordedServer{}, "fsf-", "close@0 keep@10 close@20 keep@30"},
-		{"a drain is no relapse", recordedServer{}, "dsdss", "close@0 keep@10 close@20 keep@30"},
+		{"a server that flaps", recordedServer{}, "fsfsfssss", "close@0 keep@10 gently@20 keep@70"},
+		{"no answer after a relapse", recordedServer{}, "fsf-", "close@0 keep@10 gently@20 keep@30"},
+		{"a drain is no relapse", recordedServer{}, "dsdss", "gently@0 keep@10 gently@20 keep@30"},
+		{"a failed server is drained and recovers", recordedServer{}, "fdfd", "close@0 gently@10 keep@40"},
 		{"HAProxy", recordedServer{repeat: 30 * time.Second}, "ffffs", "close@0 close@30 keep@40"},
 		{"a dead server", recordedServer{broken: true}, "ff", "close@0 close@1 close@3 close@7 close@15 keep@20"},
 	} {

@@ -40,6 +40,8 @@ type Config struct {
 	IgnorePaths []string `json:"ignorePaths,omitempty"`
 	Load        bool     `json:"load,omitempty"`
 
+	NoMarkedRequests bool `json:"noMarkedRequests,omitempty"`
+
 	WebServer       string `json:"webServer,omitempty"`
 	WebServerConfig string `json:"webServerConfig,omitempty"`
 	CloseCommand    string `json:"closeCommand,omitempty"`
@@ -103,7 +105,7 @@ func (c *Config) Validate() error {
 	check(plainPath.MatchString(c.Directory()), "dir (--dir) must be an absolute path without spaces or special characters, not %q", c.Dir)
 	check(!c.Load || len(c.Logs) > 0, "load (--load) needs logs (--log), from which the rate is computed")
 	check(c.LeaveTimeout >= 0 && time.Duration(c.LeaveTimeout) <= maxLeaveTimeout, "leaveTimeout (--leave-timeout) must be at most %v, not %v", units.Duration(maxLeaveTimeout), c.LeaveTimeout)
-	check(len(c.Pools) > 0 || (c.Name == "" && !c.LeaveOnStop && c.LeaveTimeout == 0), "name, leaveOnStop and leaveTimeout are only for a server that registers itself; set pools (--pool)")
+	check(len(c.Pools) > 0 || c.Name == "", "name (--name) is only for a server that registers itself; set pools (--pool)")
 
 	var paths []string
 	for _, log := range c.Logs {
@@ -135,6 +137,18 @@ func SplitLog(entry string) (service, log string) {
 		return name.String(), after
 	}
 	return "", entry
+}
+
+// splitLogs returns the logs, and their distinct services, among which "" stands for all.
+func (c *Config) splitLogs() (logs, services []string) {
+	for _, entry := range c.Logs {
+		service, log := SplitLog(entry)
+		logs = append(logs, log)
+		services = append(services, service)
+	}
+
+	slices.Sort(services)
+	return logs, slices.Compact(services)
 }
 
 // An Identity says which server a sidecar runs on.

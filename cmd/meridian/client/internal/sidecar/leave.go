@@ -29,9 +29,12 @@ const (
 
 var errNotDrained = errors.New("it could not be drained")
 
-// A departure is the progress of leaving one pool.
+// A departure is the progress of leaving one pool, or of the drain for a reboot.
 type departure struct {
-	server  api.FleetServer
+	name   string // for people
+	drain  func(context.Context) (api.FleetDrain, error)
+	server *api.FleetServer // to remove afterwards; nil for a reboot
+
 	drained bool
 	left    bool  // its clients have left
 	gone    bool  // it is not in the pool
@@ -39,7 +42,18 @@ type departure struct {
 	text    string
 }
 
-func (d *departure) id() string { return policy.EndpointID(d.server.Pool, d.server.Name) }
+// poolDepartures returns a departure from each pool in which the server registers.
+func (s *Sidecar) poolDepartures() (list []*departure) {
+	for _, pool := range s.cfg.Pools {
+		server := api.FleetServer{Pool: pool, Name: s.id.Name}
+		drain := func(ctx context.Context) (api.FleetDrain, error) {
+			state, _, err := cli.Decode[api.FleetDrain](cli.ReadResponse(s.writes.DrainServer(ctx, server)))
+			return state, err
+		}
+		list = append(list, &departure{name: policy.EndpointID(pool, server.Name), drain: drain, server: &server})
+	}
+	return list
+}
 
 // Leave takes the server out of its pools, and keeps a sidecar that is running from registering it again. progress gets
 // lines for a person.
@@ -55,21 +69,16 @@ func (s *Sidecar) Leave(ctx context.Context, progress func(string)) (err error) 
 		return fmt.Errorf("cannot tell the running sidecar to stay out, so nothing was changed: %w; use sudo, or the sidecar's own --dir", err)
 	}
 
-	err = s.leave(ctx, progress)
+	err = s.leave(ctx, s.poolDepartures(), progress)
 	if errors.Is(err, errNotDrained) {
 		_ = os.Remove(s.leftMarker()) // the server stays, so the sidecar must keep it registered
 	}
 	return err
 }
 
-// leave drains the server in all its pools, waits until the clients have left or the time is up, and removes it. A server
-// that cannot be drained stays, so that its clients keep getting an answer.
-func (s *Sidecar) leave(ctx context.Context, progress func(string)) (all error) {
-	var list []*departure
-	for _, pool := range s.cfg.Pools {
-		list = append(list, &departure{server: api.FleetServer{Pool: pool, Name: s.id.Name}})
-	}
-
+// leave drains the server, waits until the clients have left or the time is up, and removes it from the pools in which it
+// registers. A server that cannot be drained stays, so that its clients keep getting an answer.
+func (s *Sidecar) leave(ctx context.Context, list []*departure, progress func(string)) (all error) {
 	s.awaitClients(ctx, list, progress)
 	if ctx.Err() != nil {
 		return errors.New("interrupted; any drain stays until the sidecar starts again")
@@ -78,10 +87,16 @@ func (s *Sidecar) leave(ctx context.Context, progress func(string)) (all error) 
 	for _, d := range list {
 		switch {
 		case d.gone:
-			progress(d.id() + " is not registered")
+			progress(d.name + " is not registered")
 		case !d.drained:
-			all = errors.Join(all, fmt.Errorf("%s stays in its pool, because %w: %w", d.id(), errNotDrained, d.err))
-		default:
+			all = errors.Join(all, fmt.Errorf("%s stays in its pool, because %w: %w", d.name, errNotDrained, d.err))
+		case !d.left:
+			progress(fmt.Sprintf("the time is up, and %s may still have clients: %s", d.name, d.text))
+		case d.server == nil:
+			progress(d.name + " can reboot: " + d.text)
+		}
+
+		if d.drained && !d.gone && d.server != nil {
 			all = errors.Join(all, s.remove(ctx, d, progress))
 		}
 	}
@@ -114,7 +129,7 @@ func (s *Sidecar) awaitClients(ctx context.Context, list []*departure, progress 
 
 		if time.Since(shownAt) >= progressInterval {
 			shownAt = time.Now()
-			progress(fmt.Sprintf("waiting up to %v for %s: %s", time.Until(deadline()).Round(time.Second), list[i].id(), list[i].text))
+			progress(fmt.Sprintf("waiting up to %v for %s: %s", time.Until(deadline()).Round(time.Second), list[i].name, list[i].text))
 		}
 		if !wait(ctx, leaveInterval, nil) || time.Now().After(deadline()) {
 			return
@@ -137,12 +152,12 @@ func (d *departure) isPending() bool {
 	return !d.left && !d.gone && !hopeless
 }
 
-// drain drains the server in one pool if necessary, updates d, and returns the TTL of its answers.
+// drain drains the server for one departure if necessary, updates d, and returns the TTL of its answers.
 func (s *Sidecar) drain(ctx context.Context, d *departure) time.Duration {
 	var state api.FleetDrain
 	var err error
 	for range s.writes.Addresses() { // one node may not know the server or the token yet
-		state, _, err = cli.Decode[api.FleetDrain](cli.ReadResponse(s.writes.DrainServer(ctx, d.server)))
+		state, err = d.drain(ctx)
 		if !isFinal(err) {
 			break
 		}
@@ -164,21 +179,17 @@ func (s *Sidecar) drain(ctx context.Context, d *departure) time.Duration {
 
 // remove deletes a drained server from one pool.
 func (s *Sidecar) remove(ctx context.Context, d *departure, progress func(string)) error {
-	if !d.left {
-		progress(fmt.Sprintf("the time is up, and %s may still have clients: %s", d.id(), d.text))
-	}
-
 	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
 	defer cancel()
 
 	for {
-		_, err := cli.ReadResponse(s.writes.RemoveServer(ctx, d.server))
+		_, err := cli.ReadResponse(s.writes.RemoveServer(ctx, *d.server))
 		if err == nil || isMissing(err) {
-			progress("removed " + d.id())
+			progress("removed " + d.name)
 			return nil
 		}
 		if !cli.IsTransient(err) || !wait(ctx, leaveInterval, nil) {
-			return fmt.Errorf("%s stays in its pool, drained, because it could not be removed: %w", d.id(), explain(err))
+			return fmt.Errorf("%s stays in its pool, drained, because it could not be removed: %w", d.name, explain(err))
 		}
 	}
 }

@@ -2,13 +2,22 @@ package sidecar
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"io"
+	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logfeed"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logproof"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/marker"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -37,6 +46,7 @@ func (s *Sidecar) newFeed(service string, stdin io.Reader) *logfeed.Feed {
 	f.Service = service
 	f.Source = source[:min(len(source), logfeed.MaxSource)]
 	f.IgnoredPaths = s.cfg.IgnorePaths
+	f.Verifier, f.Witness = s.verifier, s.verifier.Witness
 
 	f.Notify = func(subject string, err error) {
 		switch subject {
@@ -61,18 +71,51 @@ func ownRefusal(err error) error {
 	return err
 }
 
-// loads returns the rate of each feed, or nil unless all are measured.
-func (s *Sidecar) loads() (list []api.SidecarLoad) {
-	if !s.cfg.Load {
-		return nil
+// newVerifier returns a verifier for all logs.
+func (s *Sidecar) newVerifier() *logproof.Verifier {
+	logs, services := s.cfg.splitLogs()
+	if slices.Contains(services, "") {
+		services = nil
+	}
+	return logproof.New(logproof.Options{Describe: s.describe, Logs: logs, Services: services, NoMarks: s.cfg.NoMarkedRequests})
+}
+
+// describe returns what the cluster and the web server's configuration say about the server.
+func (s *Sidecar) describe(ctx context.Context) (marker.Server, webserver.Survey, error) {
+	sites, _, err := cli.Decode[api.ServerSites](cli.ReadResponse(s.reports.GetSites(ctx, &api.GetSitesParams{Server: s.id.Server})))
+	switch {
+	case isUnknownServer(err):
+		return marker.Server{}, webserver.Survey{}, errors.New("the server is not registered yet")
+	case hasCode(err, message.NoRoute):
+		return marker.Server{}, webserver.Survey{}, errors.New("the node runs an earlier release")
+	case err != nil:
+		return marker.Server{}, webserver.Survey{}, explain(err)
 	}
 
-	for _, f := range s.feeds {
-		rate, measured := f.Rate(time.Now())
-		if !measured {
-			return nil
-		}
-		list = append(list, api.SidecarLoad{Service: f.Service, Rate: &rate})
+	survey := s.ownWebServer(ctx).Survey(ctx)
+	return marker.Server{ServerSites: sites, Listeners: survey.Listeners, Remote: !isLocal(sites.Host)}, survey, nil
+}
+
+// ownWebServer returns the web server that writes the logs. Without the job close, that is the one on this machine whose
+// configuration has one of them, if there is any.
+func (s *Sidecar) ownWebServer(ctx context.Context) webserver.Server {
+	if web := s.cfg.Web(); web.Kind != "" {
+		return web
 	}
-	return list
+
+	logs, _ := s.cfg.splitLogs()
+	for _, found := range webserver.Find(ctx) {
+		own := append(found.Survey(ctx).Logs, logfeed.JournalPrefix+found.Unit)
+		if slices.ContainsFunc(own, func(log string) bool { return slices.Contains(logs, log) }) {
+			return found.Server
+		}
+	}
+	return webserver.Server{}
+}
+
+// isLocal reports whether a host is an address of this machine.
+func isLocal(host string) bool {
+	addr, _ := netip.ParseAddr(host)
+	own, _ := localaddr.All() // without them, it counts as remote
+	return addr.IsLoopback() || slices.ContainsFunc(own, func(a localaddr.Address) bool { return a.IP == addr })
 }

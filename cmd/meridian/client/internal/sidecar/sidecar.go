@@ -1,12 +1,14 @@
-// Package sidecar is the program that runs on each server. It has up to four jobs:
+// Package sidecar is the program that runs on each server. It has up to five jobs:
 //
-//   - logs reports the requests and errors in access logs (logs.go).
+//   - logs reports the requests and errors in access logs, and shows that those are live (logs.go).
 //   - close makes the web server close its connections when a node says so (closer.go).
 //   - register adds the server to its pools (register.go), and takes it out at shutdown (leave.go).
-//   - load reports the rate of requests.
+//   - load reports the rate of requests (load.go).
+//   - reboot drains the server at shutdown in the pools where it did not register, and ends that drain (reboot.go).
 //
 // One loop checks in with any node (checkin.go). That tells the cluster that the sidecar is alive and which jobs fail, and
-// brings the answers on which close and register act. No error ends a job. Start with [New] and [Sidecar.Run].
+// brings the answers on which close, register and reboot act. No error ends a job. Start with [New] and [Sidecar.Run].
+// The set-up tries the jobs with a [Checker], or has the running sidecar do so (control.go).
 package sidecar
 
 import (
@@ -15,10 +17,12 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logfeed"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logproof"
 	"github.com/meridian-gtm/meridian/policy/feed"
 )
 
@@ -35,17 +39,31 @@ type Sidecar struct {
 	log *slog.Logger
 	id  Identity // set before any job starts
 
+	startedAt time.Time
+	running   bool // it does its jobs, and does not just serve a Checker
+
 	reports, writes *cli.Connection
 	problems        *problems
+	verifier        *logproof.Verifier
 	feeds           []*logfeed.Feed
 	closer          *closer       // nil without the job
 	unregistered    chan struct{} // asks for a registration
-	movedAt         time.Time     // when a node that is behind was last left
+	rebooted        chan struct{} // asks for the end of a reboot's drain
+	mayReboot       atomic.Bool   // as of the last check-in that was answered
+	leaving         atomic.Bool
+
+	// These belong to the check-ins.
+	floors    map[*logfeed.Feed]loadFloor
+	movedAt   time.Time // when a node that is behind was last left
+	refusedAt time.Time // when a node of an earlier release last refused a job's warning
 }
 
 // New returns a sidecar for valid settings. It sends nothing yet.
 func New(cfg Config, log *slog.Logger) (_ *Sidecar, err error) {
-	s := &Sidecar{cfg: cfg, log: log, problems: newProblems(log), unregistered: make(chan struct{}, 1)}
+	s := &Sidecar{cfg: cfg, log: log, problems: newProblems(log), startedAt: time.Now()}
+	s.unregistered = make(chan struct{}, 1)
+	s.rebooted = make(chan struct{}, 1)
+
 	if s.reports, err = cli.ConnectTo(cfg.Addr, cfg.Token, cfg.CA); err != nil {
 		return nil, err
 	}
@@ -71,7 +89,7 @@ func (s *Sidecar) Run(ctx context.Context, stdin io.Reader, leave <-chan struct{
 	defer stop()
 
 	if web := s.cfg.Web(); web.Kind != "" && !web.CanInspect() {
-		line, where := web.Line(ctx)
+		line, where := web.Line()
 		s.log.Warn("without --web-server-config, the sidecar cannot check that "+where+" has its line", "line", line)
 	}
 	if s.closer != nil {
@@ -82,17 +100,22 @@ func (s *Sidecar) Run(ctx context.Context, stdin io.Reader, leave <-chan struct{
 	}
 
 	s.log.Info("started", "server", s.id.Server, "jobs", strings.Join(s.cfg.Jobs(), ","))
+	s.running = true
+	s.verifier = s.newVerifier()
 	s.feeds = s.newFeeds(stdin)
 	for _, f := range s.feeds {
 		jobs.Go(func() { _ = f.Run(ctx) }) // a persistent feed returns no error
 	}
+	jobs.Go(func() { s.verifier.Run(ctx) })
 	jobs.Go(func() { s.keepCheckingIn(ctx) })
+	jobs.Go(func() { s.serveChecks(ctx) })
 
 	staying, stopStaying := context.WithCancel(ctx)
 	defer stopStaying()
 
 	var registrar sync.WaitGroup
 	defer registrar.Wait()
+	registrar.Go(func() { s.keepReturning(staying) })
 	if s.cfg.Has(feed.JobRegister) {
 		registrar.Go(func() { s.stayRegistered(staying) })
 	}
@@ -103,9 +126,15 @@ func (s *Sidecar) Run(ctx context.Context, stdin io.Reader, leave <-chan struct{
 	case <-leave:
 	}
 
+	s.leaving.Store(true)
 	stopStaying()
 	registrar.Wait()
-	return s.leave(ctx, func(text string) { s.log.Info(text) })
+
+	list := s.poolDepartures()
+	if s.mayReboot.Load() {
+		list = append(list, s.rebootDeparture())
+	}
+	return s.leave(ctx, list, func(text string) { s.log.Info(text) })
 }
 
 // awaitIdentity sets s.id, and reports whether it could before the sidecar was stopped. A machine may get its address late.

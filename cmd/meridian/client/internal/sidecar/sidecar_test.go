@@ -139,7 +139,7 @@ func TestRunningSidecarStaysOutAfterLeave(t *testing.T) {
 
 func TestCommandsStayOnTheServer(t *testing.T) {
 	p := newProblems(slog.New(slog.DiscardHandler))
-	p.set("reload", feed.JobClose, webserver.Server{Command: "echo hunter2 >&2; exit 3", Dir: t.TempDir()}.Close(t.Context()))
+	p.set("reload", feed.JobClose, webserver.Server{Command: "echo hunter2 >&2; exit 3", Dir: t.TempDir()}.Set(t.Context(), webserver.Gently))
 
 	if got := p.of(feed.JobClose); !strings.Contains(got, "exit status 3") || strings.Contains(got, "hunter2") {
 		t.Errorf("the cluster is told %q, want the status without the command or its output", got)
@@ -155,5 +155,55 @@ func TestIdentity(t *testing.T) {
 		if got, _ := (&Config{Server: server}).Identity(); fmt.Sprint(got) != want {
 			t.Errorf("%s: got %v, want %s", server, got, want)
 		}
+	}
+}
+
+func TestLossOfLinesDoesNotLowerTheLoad(t *testing.T) {
+	var floor loadFloor
+	for i, step := range []struct {
+		rate   float64
+		losing bool
+		want   float64
+	}{
+		{900, false, 900}, {100, false, 100}, {100, false, 100}, {0, false, 0}, {0, true, 100}, {150, true, 150}, {0, true, 150}, {5, false, 5},
+	} {
+		if got := floor.apply(step.rate, step.losing, time.Unix(int64(25*i), 0)); got != step.want {
+			t.Errorf("step %d: load = %v, want %v", i, got, step.want)
+		}
+	}
+}
+
+func TestManyLogsOfOneServiceAreOneLoad(t *testing.T) {
+	cfg := Config{Logs: []string{"api.example.com=/api.log"}}
+	for i := range 400 {
+		cfg.Logs = append(cfg.Logs, fmt.Sprintf("/%d.log", i))
+	}
+
+	if _, services := cfg.splitLogs(); !slices.Equal(services, []string{"", "api.example.com"}) {
+		t.Errorf("services = %q, want each once", services)
+	}
+}
+
+func TestRebootRemovesNothing(t *testing.T) {
+	node, cfg := startNode(t, map[string]any{"check-in": api.SidecarOrders{MayReboot: true}, "reboot": api.FleetDrain{Left: true}})
+	cfg.Pools = nil
+
+	s := newSidecar(t, cfg)
+	leave := make(chan struct{})
+	go func() {
+		for tick := time.Tick(time.Millisecond); !s.DrainsAtShutdown(); {
+			<-tick
+		}
+		close(leave)
+	}()
+
+	if err := s.Run(t.Context(), nil, leave); err != nil {
+		t.Fatal(err)
+	}
+
+	node.mu.Lock()
+	defer node.mu.Unlock()
+	if calls := slices.DeleteFunc(node.calls, func(call string) bool { return call == "check-in" }); !slices.Equal(calls, []string{"reboot"}) {
+		t.Errorf("calls = %q, want only the drain", calls)
 	}
 }

@@ -170,7 +170,6 @@ func (s *setup) findWebServer(ctx context.Context) error {
 	if wantsServer {
 		s.WebServer = found[0].Kind
 		s.WebServerConfig = found[0].Config
-		s.CloseCommand = cmp.Or(s.CloseCommand, found[0].Command)
 	}
 	if wantsLogs {
 		s.findLogs(ctx, found[0])
@@ -180,11 +179,11 @@ func (s *setup) findWebServer(ctx context.Context) error {
 
 // findLogs sets the logs to those of a web server, or says that it has none.
 func (s *setup) findLogs(ctx context.Context, web webserver.Found) {
-	switch files, inJournal := web.Logs(ctx); {
-	case inJournal:
+	switch survey := web.Survey(ctx); {
+	case len(survey.Logs) > 0:
+		s.Logs = survey.Logs
+	case survey.InJournal && web.Unit != "":
 		s.Logs = []string{logfeed.JournalPrefix + web.Unit}
-	case len(files) > 0:
-		s.Logs = files
 	default:
 		s.say("warning: found no access log of %s. Switch one on and run this again, or name it with --log.", web.Kind)
 	}

@@ -51,6 +51,7 @@ func bindFlags(f *pflag.FlagSet, c *sidecar.Config) {
 	f.StringArrayVar(&c.Logs, "log", c.Logs, "an access log: a `file`, journal:UNIT or - for standard input; SERVICE= before it if it is for one service (repeatable)")
 	f.StringArrayVar(&c.IgnorePaths, "ignore-path", c.IgnorePaths, "leave out requests for this `path`, such as other health checks (repeatable)")
 	f.BoolVar(&c.Load, "load", c.Load, "report the rate of requests as the server's load")
+	f.BoolVar(&c.NoMarkedRequests, "no-marked-requests", c.NoMarkedRequests, "send this server no requests; a quiet log is then trusted without proof that it is live")
 
 	f.StringVar(&c.WebServer, "web-server", c.WebServer, "close the connections of this `kind` of server: nginx, haproxy or caddy")
 	f.StringVar(&c.WebServerConfig, "web-server-config", c.WebServerConfig, "its main configuration `file`, to reload it and to check that it has the sidecar's line")
@@ -58,8 +59,8 @@ func bindFlags(f *pflag.FlagSet, c *sidecar.Config) {
 
 	f.StringArrayVar(&c.Pools, "pool", c.Pools, "register in this `pool` (repeatable)")
 	f.StringVar(&c.Name, "name", c.Name, "the `name` under which to register (default: made from the address)")
-	f.BoolVar(&c.LeaveOnStop, "leave-on-stop", c.LeaveOnStop, "leave the pools on every SIGTERM, as in a container")
-	f.Var((*cli.DurationFlag)(&c.LeaveTimeout), "leave-timeout", "how long to wait for the clients before leaving, at most 15m (default: the TTL and two minutes)")
+	f.BoolVar(&c.LeaveOnStop, "leave-on-stop", c.LeaveOnStop, "drain the server on every SIGTERM, as in a container")
+	f.Var((*cli.DurationFlag)(&c.LeaveTimeout), "leave-timeout", "how long to wait for the clients at shutdown, at most 15m (default: the TTL and two minutes)")
 
 	f.StringVar(&c.Dir, "dir", c.Dir, "the `directory` of the file that the web server includes (default "+sidecar.DefaultDir+")")
 }

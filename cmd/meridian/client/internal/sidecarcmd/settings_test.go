@@ -62,7 +62,7 @@ func TestFlagsOutrankVariablesAndTheFile(t *testing.T) {
 func TestBadSettingsAreNamed(t *testing.T) {
 	for line, want := range map[string]string{
 		"pool: web":                            `sidecar.yaml:7:1: /pool: unknown key`,
-		"leaveOnStop: true":                    "only for a server that registers itself",
+		"name: web1":                           "only for a server that registers itself",
 		"dir: /etc/my files":                   "absolute path without spaces",
 		"pools: [web]\nserver: web1.example":   "must be an IP address",
 		"pools: [web]\nleaveTimeout: 1h":       "at most 15m",

@@ -6,10 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -29,11 +26,15 @@ func setupCommand(g *cli.GlobalFlags) *cobra.Command {
 start the service, and check each job. It edits none of your files, and prints the one line
 that the web server's configuration needs. Once that is there, it reloads the web server.
 
+The running service makes the checks, by their effect. It looks for a marked request in the
+logs, and has the web server close its connections for up to 15 s, as in a drain.
+
 It asks for the token, or reads it from standard input or --token-file. --addr lists the API
 addresses of all nodes, because a node can fail together with its region.
 
 Flags override what it finds, and the value none switches a job off, as in --log none. Run it
-again to change a setting or to repeat the checks. It exits with 1 if a job does not work yet.`,
+again to change a setting or to repeat the checks. It exits with 1 if a step of a job fails, and
+only warns if a job has no effect.`,
 		Example: `  sudo meridian sidecar setup --addr https://ns1.example.com,https://ns2.example.com
   sudo meridian sidecar setup --addr "$NODES" --pool web --token-file sidecar.token
   sudo meridian sidecar setup --load`,
@@ -64,6 +65,8 @@ type setup struct {
 	cmd         *cobra.Command
 	tokenFile   string
 	dryRun, yes bool
+
+	reboots bool // the server may drain itself for a reboot
 }
 
 func (s *setup) say(format string, args ...any) {
@@ -96,7 +99,7 @@ func (s *setup) run(ctx context.Context) error {
 		return err
 	}
 
-	s.show()
+	s.show(ctx, checker)
 	cli.PrintWarnings(s.cmd.OutOrStdout(), warnings)
 	if s.dryRun {
 		return s.preview(ctx, checker)
@@ -128,7 +131,7 @@ func (s *setup) preview(ctx context.Context, checker sidecar.Checker) error {
 }
 
 // show prints the settings.
-func (s *setup) show() {
+func (s *setup) show(ctx context.Context, checker sidecar.Checker) {
 	id, _ := s.Identity() // the checker has it
 	row := func(name, value string) { s.say("  %-10s %s", name, value) }
 
@@ -138,7 +141,7 @@ func (s *setup) show() {
 
 	closing := ""
 	if s.Has(feed.JobClose) {
-		closing = fmt.Sprintf("%s, with: %s", cmp.Or(s.WebServer, "your server"), s.Web().ReloadCommand())
+		closing = fmt.Sprintf("%s, with: %s", cmp.Or(s.WebServer, "your server"), s.Web().Method(ctx))
 	}
 	row(feed.JobClose, orOff(closing, "--web-server or --close-command"))
 
@@ -153,6 +156,16 @@ func (s *setup) show() {
 		load = "requests per second"
 	}
 	row(feed.JobLoad, orOff(load, "--load"))
+
+	var problem string
+	switch s.reboots, problem = checker.Reboot(ctx); {
+	case s.reboots && problem != "":
+		row(feed.JobReboot, "drains the server at shutdown, but not in every pool: "+problem)
+	case s.reboots:
+		row(feed.JobReboot, "drains the server at shutdown, until it is back")
+	case problem != "":
+		row(feed.JobReboot, orOff("", problem))
+	}
 }
 
 // orOff returns the description of a job, or if that is empty, how to switch it on.
@@ -178,7 +191,7 @@ func (s *setup) confirm() error {
 
 // start writes the files and starts the service, or says how to. It reports whether the sidecar runs with these settings.
 func (s *setup) start(ctx context.Context) (running bool, _ error) {
-	if s.Has(feed.JobClose) {
+	if s.Has(feed.JobClose) || s.Dir != "" { // which then has the control socket
 		if err := s.Web().Prepare(); err != nil {
 			return false, withSudoHint(err)
 		}
@@ -201,7 +214,12 @@ func (s *setup) start(ctx context.Context) (running bool, _ error) {
 		return false, nil
 	}
 
-	if running, err = startUnit(ctx, changed || s.Has(feed.JobRegister)); running {
+	before, _ := s.service().Hello(ctx) // none may be running
+	restart := changed || s.Has(feed.JobRegister) || !s.service().IsCurrent(ctx)
+	if running, err = startUnit(ctx, restart); running {
+		if restart {
+			s.awaitService(ctx, before)
+		}
 		s.say("The service %s is running.", unit)
 	} else if err == nil {
 		s.say("The service %s starts once the machine has booted.", unit)
@@ -212,11 +230,11 @@ func (s *setup) start(ctx context.Context) (running bool, _ error) {
 // showLine prints the line that the web server's configuration needs, unless it is in place.
 func (s *setup) showLine(ctx context.Context) {
 	web := s.Web()
-	if web.Kind == "" || (web.CanInspect() && web.Inspect(ctx) == nil) {
+	if !web.NeedsLine() || (web.CanInspect() && web.Inspect(ctx) == nil) {
 		return
 	}
 
-	line, where := web.Line(ctx)
+	line, where := web.Line()
 	s.say("\nAdd this line to %s of %s:\n\n  %s", where, cmp.Or(web.Config, web.Kind), line)
 }
 
@@ -231,27 +249,4 @@ func (s *setup) awaitLine(ctx context.Context) {
 		}
 		question = "It is not there yet. Press Enter to look again, or type skip: "
 	}
-}
-
-// check tries each job, and returns an error if one does not work.
-func (s *setup) check(ctx context.Context, checker sidecar.Checker, running bool) error {
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP, os.Interrupt) // a check removes its files
-	defer stop()
-
-	s.say("\nChecking the jobs:")
-	var failed []string
-	for _, job := range s.Jobs() {
-		text, err := checker.Check(ctx, job, running)
-		if err != nil {
-			failed = append(failed, job)
-			s.say("  %-10s FAILS: %v", job, err)
-		} else {
-			s.say("  %-10s ok: %s", job, text)
-		}
-	}
-
-	if failed != nil {
-		return fmt.Errorf("the sidecar is set up, but not all jobs work yet (%s); correct that, and run this again to check", strings.Join(failed, ", "))
-	}
-	return nil
 }

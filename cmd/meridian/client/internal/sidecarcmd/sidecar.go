@@ -16,6 +16,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/sidecar"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/policy/feed"
 )
 
@@ -31,14 +32,18 @@ meridian sidecar setup. Each job is optional:
   close     close connections once the server has failed or is drained (--web-server)
   register  join pools at the start; drain, wait and leave at shutdown (--pool)
   load      report the rate of requests as the server's load (--load)
+  reboot    drain and wait at shutdown, and return after the boot (a token with reboot/POOL)
+
+While the server is drained, the sidecar sends it GET /?meridian-logmark=ID about once a
+second. A quiet log makes the drain safe only if those requests appear in it.
 
 Each setting comes from its flag, its variable or the file, in that order. The variable of
 --web-server is MERIDIAN_SIDECAR_WEB_SERVER, and lists are separated by commas. The file's
-keys are addr, token, ca, server, logs, ignorePaths, load, webServer, webServerConfig,
-closeCommand, pools, name, leaveOnStop, leaveTimeout and dir.
+keys are addr, token, ca, server, logs, ignorePaths, load, noMarkedRequests, webServer,
+webServerConfig, closeCommand, pools, name, leaveOnStop, leaveTimeout and dir.
 
 It keeps trying while no node answers, the server is not registered or the token is refused.
-Keep-alive is on meanwhile, and after it stops. The server leaves its pools only when the
+Keep-alive is on meanwhile, and after it stops. The server is drained only when the
 machine shuts down under systemd, with meridian sidecar leave, or with --leave-on-stop.`,
 		Example: `  sudo meridian sidecar setup --addr https://ns1.example.com,https://ns2.example.com
   meridian sidecar --pool web --leave-on-stop --log /var/log/nginx/access.log --web-server nginx`,
@@ -73,7 +78,7 @@ func run(cmd *cobra.Command, g *cli.GlobalFlags) error {
 	go func() {
 		defer stop()
 
-		if awaitSignal(ctx, signals) == syscall.SIGTERM && cfg.Has(feed.JobRegister) && (cfg.LeaveOnStop || isShuttingDown(ctx)) {
+		if awaitSignal(ctx, signals) == syscall.SIGTERM && s.DrainsAtShutdown() && (cfg.LeaveOnStop || isShuttingDown(ctx)) {
 			close(leave)
 			awaitInterrupt(ctx, signals)
 		}
@@ -164,7 +169,7 @@ The systemd unit runs this whenever the sidecar ends, and a sidecar does the sam
 				return err
 			}
 
-			if err := set.Web().KeepAlive(cmd.Context()); err != nil {
+			if err := set.Web().Set(cmd.Context(), webserver.KeepAlive); err != nil {
 				return err
 			}
 			fmt.Fprintln(cmd.OutOrStdout(), "Keep-alive is on again.")

@@ -1,0 +1,132 @@
+package logproof
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/marker"
+	"github.com/meridian-gtm/meridian/policy/tail"
+)
+
+const (
+	// patience is how long a mark may be missing before that is a problem. Until then, the proof only waits for it.
+	patience = 4 * time.Second
+	// checkRounds is how many marks the set-up sends to each target at most.
+	checkRounds = 10
+
+	maxCauses = 2 // that a problem names
+)
+
+var errSwitchedOff = errors.New("marked requests are switched off")
+
+// judge returns the proof that the marks and the probes give now.
+func (v *Verifier) judge() (p tail.Proof) {
+	if v.choices == nil {
+		return p
+	}
+	if v.targets() != nil {
+		v.answeredAt = time.Now()
+	}
+
+	var times []time.Time
+	var reasons []string
+	for _, c := range v.choices {
+		for _, target := range c.Targets {
+			s := v.ledger.standing(target)
+			times = append(times, s.until)
+			if p.Problem == "" && (s.lost || s.missingFor > patience) {
+				p.Problem = v.describeProblem(target, s)
+			}
+		}
+
+		if c.Targets != nil {
+			continue
+		}
+		if until, ok := v.probes.until(v.server.ProbePath(c.Site)); ok {
+			times = append(times, until)
+		} else {
+			reasons = append(reasons, c.Err.Error())
+		}
+	}
+
+	for _, site := range v.skipped {
+		reasons = append(reasons, "the sidecar checks no log of "+site.Service)
+	}
+	if len(v.choices)+len(v.skipped) == 0 {
+		reasons = append(reasons, "no service uses the server")
+	}
+
+	p.Unverified = cmp.Or(reasons...)
+	if len(reasons) > 1 {
+		p.Unverified += fmt.Sprintf(" (1 of %d such services)", len(reasons))
+	}
+
+	if times == nil {
+		p.Waived = v.NoMarks || time.Since(v.answeredAt) >= waiveAfter
+	} else if until := slices.MinFunc(times, time.Time.Compare); !until.IsZero() {
+		p.Until = until.Unix()
+	}
+	return p
+}
+
+// describeProblem says that the marks for a target are missing, why that may be, and what to do.
+func (v *Verifier) describeProblem(target marker.Target, s standing) string {
+	effect := "are answered, but do not appear in the log"
+	switch {
+	case s.lost:
+		effect = "are answered, but only some appear in the log"
+	case s.onlyErrors:
+		effect = "fail, and the log shows nothing but errors"
+	}
+
+	causes := slices.Clone(v.survey.Hazards)
+	if slices.ContainsFunc(v.Logs, func(log string) bool { return strings.HasPrefix(log, "journal:") }) {
+		causes = append(causes, "journald drops lines above its rate limit, so give the unit LogRateLimitIntervalSec=1s and LogRateLimitBurst=1000000")
+	}
+	if i := slices.IndexFunc(v.survey.Logs, func(log string) bool { return !slices.Contains(v.Logs, log) }); i >= 0 {
+		causes = append(causes, v.survey.Logs[i]+" is not followed, so add it with --log")
+	}
+	if causes == nil {
+		causes = []string{"the log is buffered, filtered or written elsewhere, so log each request at once, and name that file with --log"}
+	}
+
+	return fmt.Sprintf("the sidecar's marked requests for %v %s. Most likely %s. To trust the log without them, run meridian sidecar setup --no-marked-requests",
+		target, effect, strings.Join(causes[:min(len(causes), maxCauses)], "; or "))
+}
+
+// A Result is what [Verifier.Check] has found.
+type Result struct {
+	tail.Proof
+	Targets []marker.Target
+	Repeats []string // logs that have all shown one request
+}
+
+// Check sends marks until the logs are shown to be live, or for some seconds. read must bring the logs up to date. Do not
+// also call Run.
+func (v *Verifier) Check(ctx context.Context, read func()) (r Result) {
+	rounds := 0
+	v.verifyWhile(ctx, func() bool {
+		read()
+		r.Proof, r.Targets = v.judge(), v.targets()
+		rounds++
+
+		unsent := v.choices != nil && r.Targets == nil
+		return r.Until == 0 && r.Problem == "" && !unsent && rounds <= checkRounds*(1+len(r.Targets)/maxPerRound)
+	})
+
+	for _, target := range r.Targets {
+		s := v.ledger.standing(target)
+		if logs := slices.Compact(slices.Sorted(slices.Values(s.logs))); len(logs) > 1 {
+			r.Repeats = logs
+		}
+		if s.until.IsZero() {
+			r.Problem = cmp.Or(r.Problem, v.describeProblem(target, s))
+		}
+	}
+	return r
+}

@@ -1,0 +1,248 @@
+package marker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+const (
+	chooseTimeout = 15 * time.Second
+	sitesAtOnce   = 16
+)
+
+// A rank says how likely it is that clients use a port. A service has no port of its own.
+type rank int
+
+const (
+	standard  rank = iota // 443 or 80
+	unprobed              // the web server has it, and no monitor uses it
+	monitored             // it may be only for health checks
+)
+
+// A Server is what is known about a sidecar's server.
+type Server struct {
+	api.ServerSites
+	Listeners []webserver.Listener // of its web server on this machine
+	Remote    bool                 // Host is not an address of this machine, as behind NAT
+}
+
+// A Choice has the targets that stand for the clients of one service.
+type Choice struct {
+	Site    api.ServerSite
+	Targets []Target
+	Err     error // why there are none
+}
+
+// An attempt is a target that clients may use, with the result of a request.
+type attempt struct {
+	Target
+	rank   rank
+	status int
+	err    error
+}
+
+// Choose tries the ports of a server, and returns the targets of each of its sites.
+func (s Sender) Choose(ctx context.Context, server Server) []Choice {
+	ctx, cancel := context.WithTimeout(ctx, chooseTimeout)
+	defer cancel()
+
+	var sites sync.WaitGroup
+	choices := make([]Choice, len(server.Sites))
+	turns := make(chan struct{}, sitesAtOnce)
+	for i, site := range server.Sites {
+		turns <- struct{}{}
+		sites.Go(func() {
+			choices[i] = s.chooseFor(ctx, server, site)
+			<-turns
+		})
+	}
+
+	sites.Wait()
+	return choices
+}
+
+// chooseFor returns the targets of a site's first name that is served, or else of the first that gets any response.
+func (s Sender) chooseFor(ctx context.Context, server Server, site api.ServerSite) Choice {
+	byName := make([][]attempt, len(site.Names))
+	var requests sync.WaitGroup
+	for i, name := range site.Names {
+		byName[i] = server.candidates(name)
+		for k := range byName[i] {
+			a := &byName[i][k]
+			requests.Go(func() { a.status, a.err = s.Send(ctx, a.Target) })
+		}
+	}
+	requests.Wait()
+
+	var chosen []attempt
+	for _, attempts := range byName {
+		if best := likeliest(attempts); chosen == nil || (!slices.ContainsFunc(chosen, attempt.isServed) && slices.ContainsFunc(best, attempt.isServed)) {
+			chosen = best
+		}
+	}
+
+	choice := Choice{Site: site}
+	for _, a := range chosen {
+		choice.Targets = append(choice.Targets, a.Target)
+		if path := server.healthPath(); !a.isServed() && path != "" { // a success shows that the log has more than errors
+			a.Path = path
+			_, _ = s.Send(ctx, a.Target)
+		}
+	}
+
+	if all := slices.Concat(byName...); chosen == nil && len(all) > 0 {
+		choice.Err = fmt.Errorf("%v does not answer (%w)", all[0].Target, all[0].err)
+	} else if chosen == nil {
+		choice.Err = fmt.Errorf("no port is known on which the server speaks HTTP for %s", site.Service)
+	}
+	return choice
+}
+
+// isServed reports whether the attempt got a page or a redirect.
+func (a attempt) isServed() bool { return a.err == nil && a.status < http.StatusBadRequest }
+
+// likeliest returns those of the attempts for one name whose ports the clients are taken to use, or nil if none was answered.
+func likeliest(attempts []attempt) []attempt {
+	only := func(keep func(attempt) bool) []attempt {
+		return slices.DeleteFunc(slices.Clone(attempts), func(a attempt) bool { return a.err != nil || !keep(a) })
+	}
+
+	// Beside HTTPS, port 80 often has only a redirect or a default site, with another log.
+	hasTLS := len(only(func(a attempt) bool { return a.rank == standard && a.TLS })) > 0
+	for _, list := range [][]attempt{
+		only(func(a attempt) bool {
+			return a.rank == standard && (a.TLS || !hasTLS || a.status < http.StatusMultipleChoices)
+		}),
+		only(func(a attempt) bool { return a.rank == unprobed && a.isServed() }), // and so not a port for statistics
+		only(func(a attempt) bool { return a.rank == monitored }),
+		only(func(attempt) bool { return true }),
+	} {
+		if len(list) > 0 {
+			return list
+		}
+	}
+	return nil
+}
+
+// candidates returns the targets at which clients may ask for a name, the likeliest first. It has no port that is not known
+// or likely to speak HTTP, because a database may take such a request for an attack.
+func (s Server) candidates(name string) (list []attempt) {
+	listeners := s.listenersFor(name)
+	if len(listeners) == 0 {
+		listeners = s.likelyListeners()
+	}
+
+	for _, l := range listeners {
+		a := attempt{Target: Target{Host: s.Host, Port: l.Port, TLS: l.TLS, Name: name, Path: "/"}, rank: s.rank(l.Port)}
+		if s.Remote && s.hasListener(l.Port) {
+			a.Host = cmp.Or(l.Addr, netip.AddrFrom4([4]byte{127, 0, 0, 1})).String()
+		}
+		if !slices.ContainsFunc(list, func(other attempt) bool { return other.Port == a.Port }) {
+			list = append(list, a)
+		}
+	}
+
+	slices.SortStableFunc(list, func(a, b attempt) int { return cmp.Compare(a.rank, b.rank) })
+	return list
+}
+
+// hasListener reports whether the web server on this machine has a port.
+func (s Server) hasListener(port int) bool {
+	return slices.ContainsFunc(s.Listeners, func(l webserver.Listener) bool { return l.Port == port })
+}
+
+// listenersFor returns the web server's listeners that have a name as their own, or else those that take any.
+func (s Server) listenersFor(name string) []webserver.Listener {
+	own, err := netip.ParseAddr(s.Host)
+	likely := s.likelyListeners()
+
+	var named, others []webserver.Listener
+	for _, l := range s.Listeners {
+		i := slices.IndexFunc(likely, func(other webserver.Listener) bool { return other.Port == l.Port })
+		elsewhere := l.Addr.IsValid() && l.Addr != own && (l.Addr.IsLoopback() || (err == nil && !s.Remote))
+		if elsewhere || (l.Raw && i < 0) {
+			continue
+		}
+
+		// nginx needs the parameter ssl in only one of the blocks that share a port.
+		sharesTLS := func(other webserver.Listener) bool { return other.TLS && other.Port == l.Port && other.Addr == l.Addr }
+		l.TLS = slices.ContainsFunc(s.Listeners, sharesTLS) || (l.Raw && likely[i].TLS)
+		if l.Serves(name) {
+			named = append(named, l)
+		} else if l.Any {
+			others = append(others, l)
+		}
+	}
+
+	if named != nil {
+		return named
+	}
+	return others
+}
+
+// likelyListeners returns the ports of the HTTP monitors, and the standard ones unless the monitors point to another protocol.
+func (s Server) likelyListeners() (list []webserver.Listener) {
+	for _, check := range s.Checks {
+		if check.Path != "" {
+			list = append(list, webserver.Listener{Port: check.Port, TLS: check.Tls})
+		}
+	}
+
+	if list != nil || len(s.Checks) == 0 || slices.ContainsFunc(s.Checks, func(c api.ServerCheck) bool { return s.rank(c.Port) == standard }) {
+		list = append(list, webserver.Listener{Port: 443, TLS: true}, webserver.Listener{Port: 80})
+	}
+	return list
+}
+
+// rank returns the rank of a port.
+func (s Server) rank(port int) rank {
+	switch {
+	case port == 443 || port == 80:
+		return standard
+	case slices.ContainsFunc(s.Checks, func(c api.ServerCheck) bool { return c.Port == port }):
+		return monitored
+	}
+	return unprobed
+}
+
+// healthPath returns the path of an HTTP monitor, other than the root, or "".
+func (s Server) healthPath() string {
+	for _, check := range s.Checks {
+		if len(check.Path) > 1 {
+			return check.Path
+		}
+	}
+	return ""
+}
+
+// ProbePath returns the path of the probes that ask for a site by its name, on the port that its clients most likely use.
+// It returns "" if there are none, or if a log cannot tell them from others.
+func (s Server) ProbePath(site api.ServerSite) string {
+	name := cmp.Or(site.Names...)
+	ports := s.candidates(name)
+	if !slices.ContainsFunc(ports, func(a attempt) bool { return s.hasListener(a.Port) }) { // the others are only guesses
+		ports = slices.DeleteFunc(ports, func(a attempt) bool {
+			return !slices.ContainsFunc(s.Checks, func(c api.ServerCheck) bool { return c.Port == a.Port })
+		})
+	}
+
+	qualifies := func(c api.ServerCheck) bool {
+		return c.Host == name && len(ports) > 0 && s.rank(c.Port) <= ports[0].rank
+	}
+	for _, check := range s.Checks {
+		resembles := func(other api.ServerCheck) bool { return other.Path == check.Path && !qualifies(other) }
+		if qualifies(check) && !slices.ContainsFunc(s.Checks, resembles) {
+			return check.Path
+		}
+	}
+	return ""
+}
