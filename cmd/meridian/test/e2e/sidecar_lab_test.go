@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
@@ -179,28 +181,50 @@ func (d *daemon) stop() error { return errors.Join(d.cmd.Process.Signal(syscall.
 
 // A machine is a web server on a loopback address, with a sidecar.
 type machine struct {
-	lab             *sidecarLab
-	kind, host, dir string
-	web, sidecar    *daemon
+	lab           *sidecarLab
+	kind, program string
+	host, dir     string
+	web, sidecar  *daemon
 }
 
 // startMachine starts a web server that lacks the sidecar's line.
 func (l *sidecarLab) startMachine(kind string) *machine {
-	program := harness.RequireProgram(l.T, kind)
-	m := &machine{lab: l, kind: kind, host: harness.LoopbackHost(), dir: l.T.TempDir()}
-	harness.WriteFile(l.T, m.path("web.conf"), strings.NewReplacer("{dir}", m.dir, "{host}", m.host, "{port}", l.port).Replace(webConfigs[kind]))
-
-	switch kind {
-	case "nginx":
-		m.web = l.startDaemon(m.path("web.log"), program, "-c", m.path("web.conf"))
-	case "haproxy":
-		m.web = l.startDaemon(m.path("access.log"), program, "-W", "-f", m.path("web.conf"), "-p", m.path("pid"))
-	case "caddy":
-		m.web = l.startDaemon(m.path("web.log"), program, "run", "--adapter", "caddyfile", "--config", m.path("web.conf"))
-	}
-
-	m.awaitKeepAlive(true)
+	m := l.newMachine(kind, harness.RequireProgram(l.T, kind))
+	m.start(webConfigs[kind], m.path("access.log"))
 	return m
+}
+
+// newMachine returns a machine whose web server has yet to be started.
+func (l *sidecarLab) newMachine(kind, program string) *machine {
+	dir, err := os.MkdirTemp("", "web") // the path of a socket must be short
+	l.Must(err)
+	l.T.Cleanup(func() { _ = os.RemoveAll(dir) })
+	return &machine{lab: l, kind: kind, program: program, host: harness.LoopbackHost(), dir: dir}
+}
+
+// start starts the web server with a configuration. log takes the standard output of HAProxy.
+func (m *machine) start(config, log string) {
+	l := m.lab
+	harness.WriteFile(l.T, m.path("web.conf"), strings.NewReplacer("{dir}", m.dir, "{host}", m.host, "{port}", l.port).Replace(config))
+
+	switch m.kind {
+	case "nginx":
+		m.web = l.startDaemon(m.path("web.log"), m.program, "-e", "stderr", "-c", m.path("web.conf"))
+	case "haproxy":
+		m.web = l.startDaemon(log, m.program, "-W", "-f", m.path("web.conf"), "-p", m.path("pid"))
+	case "caddy":
+		m.web = l.startDaemon(m.path("web.log"), m.program, "run", "--adapter", "caddyfile", "--config", m.path("web.conf"))
+	}
+	m.awaitKeepAlive(true)
+}
+
+// prepareLine creates the file that the sidecar's line names, and returns that line.
+func (m *machine) prepareLine() string {
+	web := webserver.Server{Kind: m.kind, Dir: m.path("sidecar")}
+	m.lab.Must(web.Prepare())
+
+	line, _ := web.Line()
+	return line
 }
 
 func (m *machine) path(name string) string { return filepath.Join(m.dir, name) }
@@ -245,12 +269,17 @@ func (m *machine) equip(token string, flags ...string) {
 		t.Fatalf("setup without the line: %v, want the line and only that failure:\n%s", err, out)
 	}
 
-	config, err := os.ReadFile(m.path("web.conf"))
-	m.lab.Must(err)
-	harness.WriteFile(t, m.path("web.conf"), strings.Replace(string(config), "# {line}", line[1], 1))
-	if out, err := m.run("", "setup"); err != nil {
-		t.Fatalf("setup with the line: %v\n%s", err, out)
-	}
+	m.editConfig("# {line}", line[1])
+	harness.Eventually(t, time.Minute, "the set-up passes", func() error {
+		out, err := m.run("", "setup")
+		switch {
+		case err == nil && strings.Contains(out, "reload it yourself"):
+			return errors.Join(errors.New(out), m.web.cmd.Process.Signal(syscall.SIGUSR2))
+		case err != nil || !strings.Contains(out, "close      ok"):
+			t.Fatalf("setup with the line: %v\n%s", err, out)
+		}
+		return nil
+	})
 
 	m.startSidecar()
 }
@@ -259,19 +288,46 @@ func (m *machine) startSidecar() {
 	m.sidecar = m.lab.startDaemon(m.path("sidecar.log"), m.command()...)
 }
 
-// awaitKeepAlive waits until the web server keeps connections open, or closes them.
+// awaitKeepAlive waits until the web server keeps a new connection open for longer than a drained one does, or closes one.
 func (m *machine) awaitKeepAlive(want bool) {
 	m.lab.T.Helper()
-	harness.Eventually(m.lab.T, time.Minute, fmt.Sprint("keep-alive is ", want), func() error {
-		client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{}}
-		defer client.CloseIdleConnections()
+	client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{}}
+	defer client.CloseIdleConnections()
 
-		res, err := client.Get("http://" + net.JoinHostPort(m.host, m.lab.port) + "/healthz")
+	// Only the age of a connection shows what nginx does once the sidecar has told it anything.
+	var age time.Duration
+	if _, err := os.Stat(m.path("sidecar.log")); err == nil && m.kind == "nginx" {
+		age = webserver.AgeLimit + time.Second
+	}
+
+	var openedAt time.Time
+	ctx := httptrace.WithClientTrace(m.lab.T.Context(), &httptrace.ClientTrace{GotConn: func(conn httptrace.GotConnInfo) {
+		if !conn.Reused {
+			openedAt = time.Now()
+		}
+	}})
+
+	harness.Eventually(m.lab.T, time.Minute, fmt.Sprint("keep-alive is ", want), func() error {
+		req, _ := http.NewRequestWithContext(ctx, http.MethodHead, "http://"+net.JoinHostPort(m.host, m.lab.port)+"/healthz", nil)
+		sentAt := time.Now()
+		res, err := client.Do(req)
 		if err != nil {
 			return err
 		}
-		if res.Body.Close(); res.Close == want {
+
+		if res.Body.Close(); res.Close == want || (want && age > 0 && sentAt.Sub(openedAt) < age) {
 			return errors.New("it is not")
+		}
+		return nil
+	})
+}
+
+// awaitLog waits until the sidecar has logged a text.
+func (m *machine) awaitLog(text string) {
+	m.lab.T.Helper()
+	harness.Eventually(m.lab.T, time.Minute, "the sidecar logs "+text, func() error {
+		if log, err := os.ReadFile(m.path("sidecar.log")); !strings.Contains(string(log), text) {
+			return errors.Join(errors.New("it has not"), err)
 		}
 		return nil
 	})

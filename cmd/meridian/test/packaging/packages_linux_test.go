@@ -59,6 +59,8 @@ func TestPackages(t *testing.T) {
 	t.Run("deb", func(t *testing.T) { debLifeCycle(bootDebian(t, base, dir)) })
 	t.Run("init", func(t *testing.T) { initAndJoin(t, base, dir) })
 	t.Run("sidecar", func(t *testing.T) { sidecarsUnderSystemd(t, base, dir) })
+	t.Run("reboots", func(t *testing.T) { rebootsUnderLoad(t, base, dir) })
+	t.Run("journal", func(t *testing.T) { journalAboveItsLimit(t, base, dir) })
 	t.Run("oldest", func(t *testing.T) {
 		hostShell(t, harness.Root, buildOldest, "DIR="+dir, "ARCH="+runtime.GOARCH, "OLD="+harness.ReleasedCommits[0])
 		debFromOldest(bootDebian(t, base, dir))
@@ -79,9 +81,11 @@ func hostShell(t *testing.T, dir, script string, env ...string) {
 
 // debian is a booted Debian container with no way out. The packages are under /mnt.
 type debian struct {
-	t    *testing.T
-	net  *harness.Namespace
-	init string // systemd's process ID
+	t         *testing.T
+	net       *harness.Namespace
+	args      []string // of systemd-nspawn
+	container *exec.Cmd
+	init      string // systemd's process ID
 }
 
 // bootDebian boots a copy of the tree base with systemd-nspawn.
@@ -94,32 +98,43 @@ func bootDebianIn(t *testing.T, network *harness.Namespace, base, packages strin
 	d, dir := &debian{t: t, net: network}, t.TempDir()
 	hostShell(t, dir, `cp -a $BASE/. .; chmod 755 .; echo localhost > etc/hostname
 		echo 'APT::Install-Recommends "false";' > etc/apt/apt.conf.d/offline`, "BASE="+base)
-	cmd := exec.Command("systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--link-journal=no", "--console=passive",
-		"--directory="+dir, "--bind-ro="+packages+":/mnt", "--capability=CAP_NET_ADMIN",
-		"--network-namespace-path="+filepath.Join(harness.NamespaceDir, d.net.Name), "--boot")
-	cmd.Stderr = t.Output()
-
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
+	d.args = []string{
+		"--quiet", "--register=no", "--keep-unit", "--link-journal=no", "--console=passive",
+		"--directory=" + dir, "--bind-ro=" + packages + ":/mnt", "--capability=CAP_NET_ADMIN",
+		"--network-namespace-path=" + filepath.Join(harness.NamespaceDir, d.net.Name), "--boot",
 	}
+
 	t.Cleanup(func() {
 		if t.Failed() {
 			log, _ := d.shell("journalctl -u 'meridian*' -n 60").CombinedOutput()
 			t.Logf("%s", log)
 		}
-		_ = cmd.Process.Signal(syscall.SIGTERM)
-		_ = cmd.Wait()
+		if d.container.Process != nil {
+			_ = d.container.Process.Signal(syscall.SIGTERM)
+			_ = d.container.Wait()
+		}
 	})
 
-	harness.Eventually(t, time.Minute, "systemd boots", func() error {
-		child, err := exec.Command("pgrep", "-x", "-P", fmt.Sprint(cmd.Process.Pid), "systemd").Output()
+	d.boot()
+	return d
+}
+
+// boot starts the container, and waits until it has booted.
+func (d *debian) boot() {
+	d.container = exec.Command("systemd-nspawn", d.args...)
+	d.container.Stderr = d.t.Output()
+	if err := d.container.Start(); err != nil {
+		d.t.Fatal(err)
+	}
+
+	harness.Eventually(d.t, time.Minute, "systemd boots", func() error {
+		child, err := exec.Command("pgrep", "-x", "-P", fmt.Sprint(d.container.Process.Pid), "systemd").Output()
 		if err != nil {
 			return err
 		}
 		d.init = strings.TrimSpace(string(child))
 		return d.shell("systemctl is-active multi-user.target").Run()
 	})
-	return d
 }
 
 // shell returns a command that runs a script in the container.

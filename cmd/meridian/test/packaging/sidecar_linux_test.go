@@ -75,7 +75,7 @@ func sidecarsUnderSystemd(t *testing.T, base, packages string) {
 			node.expect("! meridian audit | grep 'from "+server.addr+" *control'", "")
 
 			awaitOutput(t, node, "meridian drain "+server.addr+" --reason test --wait", "drained")
-			awaitOutput(t, web, "curl -sI localhost", "lose\r")
+			awaitOutput(t, web, "curl -sI --rate 1/s 'localhost/?[1-13]'", "lose\r") // which outlasts nginx's limit on the age
 			web.expect("systemctl kill --kill-who=main -s KILL meridian-sidecar", "")
 			awaitOutput(t, web, "journalctl -u meridian-sidecar", "Keep-alive is on again")
 			awaitOutput(t, web, "systemctl show -P SubState meridian-sidecar", "running")
