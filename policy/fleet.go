@@ -56,6 +56,8 @@ func checkSidecarScopes(level int, scopes Scopes) error {
 			if _, err := parseScope(level, text); err != nil {
 				p.Add("/scopes", "%v", err)
 			}
+		case level < feature.Reboots:
+			p.Add("/scopes", "a sidecar cannot have the scope %q; write pool/NAME, region/NAME, secret/NAME or fleet/NAME", text)
 		default:
 			p.Add("/scopes", "a sidecar cannot have the scope %q; write pool/NAME, region/NAME, reboot/POOL, secret/NAME or fleet/NAME", text)
 		}

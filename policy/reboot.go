@@ -8,8 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// RebootLife is how long the drain of a rebooting server lasts at most. A sidecar waits for its clients for less time, so it
-// never asks for a second one.
+// RebootLife is how long the drain of a rebooting server lasts at most. That is longer than a sidecar waits for its clients.
 const RebootLife = units.Duration(20 * time.Minute)
 
 // rebootScope begins the scope that lets the sidecars of some pools drain their servers for a reboot.

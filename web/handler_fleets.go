@@ -66,7 +66,7 @@ func registrationWarnings(state *policy.State, scopes policy.Scopes, id string) 
 		if pool.MonitorsOf(e) == nil {
 			warnings = append(warnings, "pool "+pool.Name+" has no monitor, so this server gets clients at once, and keeps them if it fails")
 		}
-		if c := state.Controls.Ref(state.ActiveControls("").EffectOn(pool, e).Drained); c != nil && c.Fleet == "" {
+		if c := state.Controls.Ref(state.ActiveControls("").EffectOn(pool, e).Drained); c != nil && c.Fleet == "" && !c.Reboot {
 			warnings = append(warnings, id+" gets no clients until an operator lifts the drain "+c.ID)
 		}
 

@@ -162,10 +162,10 @@ func (s *server) ReturnFromReboot(c *gin.Context) {
 }
 
 // hasPassedSince reports whether an endpoint is up by probes that began after some time. Its verdicts alone may be from before
-// a quick reboot.
+// a quick reboot. One without a monitor always passes.
 func (s *server) hasPassedSince(ctx context.Context, endpoint string, since time.Time) bool {
 	h, err := s.cfg.Node.Evidence(ctx, endpoint)
-	if err != nil || h.Measured != policy.Up {
+	if err != nil || (h.Measured != policy.Up && len(h.Checks) > 0) {
 		return false
 	}
 

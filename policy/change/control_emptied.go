@@ -72,7 +72,7 @@ func (tx *txn) followServerControls(before *policy.State) {
 
 		moved := slices.ContainsFunc(had, func(endpoint string) bool { return is[endpoint] != nil })
 		endsWithServer := c.Action == policy.Drain && c.Source == policy.ByOperator && !tx.isFailoverDrain(id)
-		if !moved && endsWithServer && (tx.automatic || c.Actor == tx.change.Actor || c.Fleet != "") {
+		if !moved && (c.Reboot || (endsWithServer && (tx.automatic || c.Actor == tx.change.Actor || c.Fleet != ""))) {
 			tx.EmptiedDrains.Set(id, policy.EmptiedDrain{Target: c.Target, Index: tx.Index, Endpoints: had})
 			continue
 		}

@@ -129,10 +129,10 @@ func (tx *txn) registerServer(fleet string, b PutEndpoint) error {
 	return tx.replacePool(next, fmt.Sprintf("/endpoints/%d", next.EndpointIndex(e.Name)))
 }
 
-// operatorsControl returns the ID of a control on a single server that covers an endpoint and is not a fleet's, or "".
+// operatorsControl returns the ID of a control on a single server that covers an endpoint and is not a sidecar's, or "".
 func (tx *txn) operatorsControl(pool *policy.Pool, e *policy.Endpoint) string {
 	for id, c := range tx.Controls.Refs {
-		if c.Fleet == "" && c.TargetsServer() && c.Selection().Covers(tx.Region(e.RegionOr(pool)), pool, e) {
+		if c.Fleet == "" && !c.Reboot && c.TargetsServer() && c.Selection().Covers(tx.Region(e.RegionOr(pool)), pool, e) {
 			return id
 		}
 	}

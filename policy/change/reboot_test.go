@@ -108,3 +108,13 @@ func TestRebootObeysSafetyRules(t *testing.T) {
 	cl.accept(PutObject{Config: policy.Config{SafetyRules: []policy.SafetyRule{{Name: "keep-all", AtLeast: &policy.AtLeast{Capacity: 100}}}}})
 	cl.rejectChange(apierr.Unsafe, "keep-all", rebootOf("i-1"))
 }
+
+func TestRebootEndsWithItsServer(t *testing.T) {
+	cl := withDeclaredServers(t, 1)
+	id := cl.acceptChange(rebootOf("i-1")).Made
+	cl.accept(DeleteEndpoint{Pool: "us", Name: "i-1"})
+
+	if !cl.endDrain(id) {
+		t.Error("the drain stays for the next server of that name")
+	}
+}

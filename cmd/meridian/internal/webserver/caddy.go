@@ -64,11 +64,11 @@ func (c caddy) apply(ctx context.Context, mode Mode) error {
 		err = c.writeAndLoad("", func() error { return run(ctx, c.command("reload"), KeepAlive) })
 	}
 
-	// The reload asks the HTTP/2 clients to go. It comes first, because few connections are new while keep-alive is on.
-	if c.Command == "" && mode != KeepAlive && err == nil {
-		err = c.load(ctx, mode != Trial)
+	err = errors.Join(err, c.setSwitches(caddySwitches[mode]))
+	if err != nil || c.Command != "" || mode == KeepAlive {
+		return err
 	}
-	return errors.Join(err, c.setSwitches(caddySwitches[mode]))
+	return c.load(ctx, mode)
 }
 
 // setSwitches sets some switches, and clears the others.
@@ -84,9 +84,9 @@ func (c caddy) setSwitches(set []string) (all error) {
 	return all
 }
 
-// load gives the running server the route, unless it has that. With reload set, it then reloads the server's running
-// configuration. Neither loses what was set through the API.
-func (c caddy) load(ctx context.Context, reload bool) error {
+// load gives the running server the route, unless it has that. Otherwise it reloads the running configuration if a mode
+// needs that to end the open HTTP/2 connections. Neither loses what was set through the API.
+func (c caddy) load(ctx context.Context, mode Mode) error {
 	admin, err := c.admin(ctx)
 	if err != nil {
 		return err
@@ -100,12 +100,17 @@ func (c caddy) load(ctx context.Context, reload bool) error {
 	if !strings.Contains(string(running), `"`+c.switchDir()+`"`) {
 		return c.addRoute(ctx, admin, running)
 	}
-	if !reload {
+
+	config := parseCaddy(running)
+	switch {
+	case mode == Gently && config.offersHTTP2():
+		awaitLeaving(ctx)
+	case mode != AtOnce:
 		return nil
 	}
 
 	// Any change reloads all servers. This one sets what is there, so it cannot undo another's.
-	for name, server := range parseCaddy(running).Apps.HTTP.Servers {
+	for name, server := range config.Apps.HTTP.Servers {
 		listen, _ := json.Marshal(server.Listen) // strings always encode
 		_, err := admin.call(ctx, http.MethodPatch, serverPath(name)+"/listen", listen)
 		return err

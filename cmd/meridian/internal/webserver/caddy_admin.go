@@ -9,8 +9,11 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"regexp"
 	"strings"
 )
+
+var adminSetting = regexp.MustCompile(`(?m)^\s*admin\s.*`)
 
 // caddyAdmin is the address of Caddy's admin API.
 type caddyAdmin struct {
@@ -20,8 +23,15 @@ type caddyAdmin struct {
 
 // admin returns the address of the server's admin API.
 func (c caddy) admin(ctx context.Context) (caddyAdmin, error) {
+	text, _ := c.readConfig(ctx) // adapt reports the error
+	setting := adminSetting.FindString(withoutComments(text))
 	data, err := c.adapt(ctx)
-	if text, _ := c.readConfig(ctx); err != nil && !strings.Contains(text, "{$") { // only Caddy has the values of its variables
+
+	// Only Caddy has the values of its variables. Without them, the address is known only if it is the usual one.
+	switch hasVariables := strings.Contains(text, "{$"); {
+	case strings.Contains(setting, "{$") || (err != nil && hasVariables && setting != ""):
+		return caddyAdmin{}, errors.New("the Caddyfile has variables, whose values the sidecar does not know; give it a --close-command that reloads Caddy with them, such as 'systemctl reload caddy'")
+	case err != nil && !hasVariables:
 		return caddyAdmin{}, err
 	}
 

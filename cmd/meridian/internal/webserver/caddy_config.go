@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -41,16 +42,27 @@ type caddyConfig struct {
 
 // A caddyServer is one of Caddy's HTTP servers.
 type caddyServer struct {
-	Listen   []string
-	Routes   []struct{ Match []struct{ Host []string } }
-	Policies []struct{} `json:"tls_connection_policies"`
-	Logs     *struct{}
+	Listen    []string
+	Routes    []struct{ Match []struct{ Host []string } }
+	Policies  []struct{} `json:"tls_connection_policies"`
+	Logs      *struct{}
+	Protocols []string
 }
 
 // parseCaddy reads Caddy's JSON. It skips what it does not understand.
 func parseCaddy(data []byte) (config caddyConfig) {
 	_ = json.Unmarshal(data, &config)
 	return config
+}
+
+// offersHTTP2 reports whether a client may connect over HTTP/2.
+func (c caddyConfig) offersHTTP2() bool {
+	for _, server := range c.Apps.HTTP.Servers {
+		if slices.Contains(server.Protocols, "h2c") || slices.ContainsFunc(server.listeners(), func(l Listener) bool { return l.TLS }) {
+			return true
+		}
+	}
+	return false
 }
 
 // isJSON reports whether a file holds JSON.
@@ -96,14 +108,16 @@ func (c caddy) readConfig(context.Context) (string, error) {
 
 func (c caddy) survey(ctx context.Context) Survey {
 	data, err := c.adapt(ctx)
-	s := Survey{AllStatus: err == nil}
-	config := parseCaddy(data)
-	if admin, err := c.admin(ctx); err == nil { // its API may have changed it
-		if running, err := admin.call(ctx, "GET", "", nil); err == nil {
-			config, s.AllStatus = parseCaddy(running), true
+	if admin, noAdmin := c.admin(ctx); noAdmin == nil { // its API may have changed it
+		if running, unread := admin.call(ctx, http.MethodGet, "", nil); unread == nil {
+			data, err = running, nil
 		}
 	}
+	if err != nil {
+		return Survey{}
+	}
 
+	s, config := Survey{Filter: AllStatuses}, parseCaddy(data)
 	for _, log := range config.Logging.Logs {
 		if !slices.ContainsFunc(log.Include, func(name string) bool { return strings.HasPrefix(name, "http.log.access") }) {
 			continue
@@ -111,11 +125,11 @@ func (c caddy) survey(ctx context.Context) Survey {
 
 		s.Logs = append(s.Logs, log.Writer.Filename)
 		if !slices.Contains([]string{"", "debug", "info"}, strings.ToLower(log.Level)) {
-			s.AllStatus = false
-			s.addHazard("a log's level admits only errors, so lower it to INFO")
+			s.Filter = SomeStatuses
+			s.addHazard("a log's level admits only errors", "lower it to INFO")
 		}
 		if log.Sampling != nil {
-			s.addHazard("a log is sampled, so log every request")
+			s.addHazard("a log is sampled", "log every request")
 		}
 	}
 

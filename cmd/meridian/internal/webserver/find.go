@@ -3,6 +3,8 @@ package webserver
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"os/user"
@@ -11,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
@@ -121,7 +124,9 @@ func readProcess(dir string) (p process, ok bool) {
 	p.unit = submatch(unitPath, readText(dir, "cgroup"))
 	if !p.foreign && isRootOrSelf(uid) {
 		program, _ := os.Readlink(filepath.Join(dir, "exe"))
-		p.program = strings.TrimSuffix(program, " (deleted)") // after an upgrade of its package
+		if program = strings.TrimSuffix(program, " (deleted)"); isProtected(program) { // an upgrade replaces it
+			p.program = program
+		}
 	}
 
 	switch p.kind {
@@ -161,6 +166,18 @@ func isTrusted(kind, uid string) bool {
 
 // isRootOrSelf reports whether a user is root, or the one who runs this process.
 func isRootOrSelf(uid string) bool { return uid == "0" || uid == strconv.Itoa(os.Getuid()) }
+
+// isProtected reports whether no other user than root, or the one who runs this process, can put a file at a path.
+func isProtected(path string) bool {
+	info, err := os.Lstat(path)
+	if err != nil || !filepath.IsAbs(path) {
+		return false
+	}
+
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	shared := info.Mode().Perm()&0o022 != 0 && info.Mode()&fs.ModeSticky == 0
+	return ok && !shared && isRootOrSelf(fmt.Sprint(stat.Uid)) && (path == "/" || isProtected(filepath.Dir(path)))
+}
 
 // configs returns the server's configuration files, the main one first.
 func (p *process) configs(ctx context.Context) (files []string) {

@@ -25,12 +25,13 @@ var haproxySections = strings.Fields("global defaults frontend listen backend pe
 var haproxyHazards = []struct {
 	pattern *regexp.Regexp
 	filters bool
-	text    string
+	Hazard
 }{
-	{regexp.MustCompile(`(?m)^\s*option\s+dontlog-normal`), true, "option dontlog-normal logs only errors, so remove it"},
-	{regexp.MustCompile(`(?m)^\s*option\s+log-separate-errors`), true, "the log's level may admit only errors, so lower it to info"},
-	{regexp.MustCompile(`(?m)^\s*log\s.*\ssample\s`), false, "the log is sampled, so log every request"},
-	{regexp.MustCompile(`\sset-log-level\s`), true, "a rule with set-log-level may hide requests, so limit it to health checks"},
+	{regexp.MustCompile(`(?m)^\s*option\s+dontlog-normal`), true, Hazard{"option dontlog-normal logs only errors", "remove it"}},
+	{regexp.MustCompile(`(?m)^\s*option\s+log-separate-errors`), true, Hazard{"the log's level may admit only errors", "lower it to info"}},
+	{regexp.MustCompile(`(?m)^\s*log\s.*\ssample\s`), false, Hazard{"the log is sampled", "log every request"}},
+	{regexp.MustCompile(`\sset-log-level\s.*\bstatus\b`), true, Hazard{"a rule with set-log-level hides some statuses", "remove it"}},
+	{regexp.MustCompile(`\sset-log-level\s`), false, Hazard{"a rule with set-log-level may hide requests", "limit it to health checks"}},
 }
 
 // haproxy is the driver of HAProxy.
@@ -107,10 +108,13 @@ func isMaster(p *process) bool {
 func (h haproxy) reloadCommand(ctx context.Context) (line string, master *process, _ error) {
 	switch {
 	case h.main == nil:
-		// In a pod, HAProxy has a container of its own, whose files cannot be checked from here.
-		others := slices.DeleteFunc(mainProcesses(), func(p *process) bool { return p.kind != HAProxy })
-		if h.Config != "" || len(others) != 1 || !isMaster(others[0]) {
-			return "", nil, errors.New("found no HAProxy that runs with " + h.configs(ctx)[0] + "; start it, or give --web-server-config or --close-command")
+		// One that runs as another user, or in another container of the pod, is only signalled.
+		others := slices.DeleteFunc(mainProcesses(), func(p *process) bool {
+			reads := func(config string) bool { return sameFile(filepath.Join("/proc", p.pid, "root", config), h.Config) }
+			return p.kind != HAProxy || !isMaster(p) || (h.Config != "" && !slices.ContainsFunc(p.configs(ctx), reads))
+		})
+		if len(others) != 1 {
+			return "", nil, errors.New("found no single HAProxy that runs with " + h.configs(ctx)[0] + "; start it, or correct --web-server-config, or give a --close-command")
 		}
 		return "kill -USR2 " + others[0].pid, others[0], nil
 	case !isMaster(h.main):
@@ -144,6 +148,9 @@ func (h haproxy) apply(ctx context.Context, mode Mode) error {
 			if loss := api.reloadLoss(ctx, config, h.File()); loss != "" {
 				return api.setPatterns(ctx, h.File(), text, loss)
 			}
+			if mode == Gently && api.setPatterns(ctx, h.File(), text, "") == nil {
+				awaitLeaving(ctx)
+			}
 		}
 
 		line, master, err := h.reloadCommand(ctx)
@@ -156,11 +163,19 @@ func (h haproxy) apply(ctx context.Context, mode Mode) error {
 
 func (h haproxy) survey(ctx context.Context) Survey {
 	config, err := h.readConfig(ctx)
-	s := Survey{Logs: []string{"/var/log/haproxy.log"}, InJournal: true, AllStatus: err == nil, Listeners: haproxyListeners(config)}
+	s := Survey{Logs: []string{"/var/log/haproxy.log"}, InJournal: true, Listeners: haproxyListeners(config)}
+	if err == nil {
+		s.Filter = AllStatuses
+	}
+
 	for _, hazard := range haproxyHazards {
-		if hazard.pattern.MatchString(config) {
-			s.addHazard(hazard.text)
-			s.AllStatus = s.AllStatus && !hazard.filters
+		if !hazard.pattern.MatchString(config) {
+			continue
+		}
+
+		s.Hazards = append(s.Hazards, hazard.Hazard)
+		if hazard.filters {
+			s.Filter = SomeStatuses
 		}
 	}
 	return s

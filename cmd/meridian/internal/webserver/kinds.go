@@ -52,7 +52,7 @@ type driver interface {
 // driver finds the server's process, and returns the driver for it.
 func (s Server) driver(ctx context.Context) driver {
 	p := s.locate(ctx)
-	if isGenerated(s.Command, p != nil) {
+	if s.hasGeneratedCommand(ctx, p) {
 		s.Command = ""
 	}
 

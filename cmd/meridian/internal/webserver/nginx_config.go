@@ -11,13 +11,14 @@ import (
 	"time"
 )
 
-// maxIncludeDepth limits how deep nginx's files may include each other.
+// maxIncludeDepth limits how deep nginx's files may include each other, and its maps refer to each other.
 const maxIncludeDepth = 16
 
 var (
-	dumpHeading = regexp.MustCompile(`(?m)^# configuration file (.+):$`)
-	nginxToken  = regexp.MustCompile(`#.*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[{};]|(?:\$\{\w+\}|\\.|[^\s{};])+`)
-	nginxTime   = regexp.MustCompile(`(\d+)(ms|[smhdwMy]?)`)
+	dumpHeading   = regexp.MustCompile(`(?m)^# configuration file (.+):$`)
+	nginxToken    = regexp.MustCompile(`#.*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[{};]|(?:\$\{\w+\}|\\.|[^\s{};])+`)
+	nginxVariable = regexp.MustCompile(`\$\{?(\w+)`)
+	nginxTime     = regexp.MustCompile(`(\d+)(ms|[smhdwMy]?)`)
 )
 
 // timeUnits has the units of nginx's durations.
@@ -182,7 +183,7 @@ func (n nginx) survey(ctx context.Context) Survey {
 
 // surveyNginx returns the survey of an http block.
 func surveyNginx(http *directive) Survey {
-	s := Survey{AllStatus: true, Logs: nginxLogs(http)}
+	s := Survey{Filter: AllStatuses, Logs: nginxLogs(http)}
 	for _, server := range http.named("server") {
 		s.Listeners = append(s.Listeners, nginxListeners(server)...)
 	}
@@ -190,9 +191,39 @@ func surveyNginx(http *directive) Survey {
 	for d := range http.all {
 		if d.name == "access_log" && len(d.args) > 0 {
 			s.addNginxLog(d)
+			if condition, _ := d.option("if"); http.mayUseStatus(condition, 0) {
+				s.Filter = SomeStatuses
+			}
 		}
 	}
 	return s
+}
+
+// mayUseStatus reports whether the value of a text with variables may depend on the response's status. d is the http block.
+func (d *directive) mayUseStatus(text string, depth int) bool {
+	for _, m := range nginxVariable.FindAllStringSubmatch(text, -1) {
+		if strings.Contains(m[1], "status") || depth >= maxIncludeDepth {
+			return true
+		}
+
+		for inner := range d.all {
+			switch {
+			case !slices.Contains(inner.args, "$"+m[1]):
+			case strings.Contains(inner.name, "set") && inner.first() == "$"+m[1]: // by a rewrite or a script
+				return true
+			case inner.name == "map" && inner.args[len(inner.args)-1] == "$"+m[1]:
+				inputs := inner.first()
+				for _, entry := range inner.block {
+					inputs += " " + entry.first()
+				}
+
+				if d.mayUseStatus(inputs, depth+1) {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // nginxListeners returns the listeners of a server block.
@@ -233,17 +264,16 @@ func (s *Survey) addNginxLog(d *directive) {
 	_, buffered := d.option("buffer")
 	_, filtered := d.option("if")
 	s.Flush = max(s.Flush, parseNginxTime(flush))
-	s.AllStatus = s.AllStatus && !filtered
 
 	switch {
 	case strings.HasPrefix(d.args[0], "syslog:"):
-		s.addHazard("an access_log goes to syslog, so add one beside it that names a file")
+		s.addHazard("an access_log goes to syslog", "add one beside it that names a file")
 	case strings.Contains(d.args[0], "$"):
-		s.addHazard("the path of an access_log has a variable, so add one beside it that has none")
+		s.addHazard("the path of an access_log has a variable", "add one beside it that has none")
 	case filtered:
-		s.addHazard("an access_log has if=, so add one beside it that takes every request")
+		s.addHazard("an access_log has if=", "add one beside it that takes every request")
 	case (buffered && !flushed) || parseNginxTime(flush) > time.Second:
-		s.addHazard("an access_log is buffered, so give it flush=1s")
+		s.addHazard("an access_log is buffered", "give it flush=1s")
 	}
 }
 

@@ -76,7 +76,21 @@ func TestNginxSurvey(t *testing.T) {
 	if got := fmt.Sprint(s.Listeners); got != want {
 		t.Errorf("listeners = %s, want %s", got, want)
 	}
-	if s.Flush != time.Minute || s.AllStatus || len(s.Hazards) != 2 {
+	if s.Flush != time.Minute || len(s.Hazards) != 2 {
 		t.Errorf("got %+v, want a minute's buffer and a filter", s)
+	}
+}
+
+func TestNginxFilterByStatus(t *testing.T) {
+	const log = "access_log /a.log combined if=$wanted;"
+	for http, want := range map[string]Filter{
+		"map $status $wanted { ~^2 0; default 1; }" + log:                                            SomeStatuses,
+		"map $request_uri $wanted { /healthz 0; default 1; }" + log:                                  AllStatuses,
+		"map $uri $wanted { /healthz 0; default $failed; } map $status $failed { default 1; }" + log: SomeStatuses,
+		"server { set $wanted 1; }" + log:                                                            SomeStatuses,
+	} {
+		if got := surveyNginx(httpBlock(http)).Filter; got != want {
+			t.Errorf("%s: filter = %d, want %d", http, got, want)
+		}
 	}
 }

@@ -148,7 +148,7 @@ func (s Server) Load(ctx context.Context) error {
 	}
 
 	if c, ok := s.driver(ctx).(caddy); ok && c.Command == "" { // it needs no reload for keep-alive
-		return c.load(ctx, false)
+		return c.load(ctx, KeepAlive)
 	}
 	return nil
 }

@@ -64,6 +64,28 @@ func TestInspectFollowsImportsAndSkipsComments(t *testing.T) {
 	}
 }
 
+func TestCaddysAddressIsNotGuessed(t *testing.T) {
+	s := Server{Kind: Caddy, Config: filepath.Join(t.TempDir(), "Caddyfile"), Dir: t.TempDir()}
+	writeFile(t, s.Config, "{\n\tadmin {$ADMIN}\n}\n")
+
+	if err := s.Set(t.Context(), Gently); err == nil || !strings.Contains(err.Error(), "has variables") {
+		t.Errorf("error = %v, want one about the variables", err)
+	}
+}
+
+func TestProgramThatOthersCanReplaceIsNotRun(t *testing.T) {
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "nginx"), "")
+	if err := os.Chmod(dir, 0o777); err != nil {
+		t.Fatal(err)
+	}
+
+	shell, _ := filepath.EvalSymlinks("/bin/sh")
+	if isProtected(filepath.Join(dir, "nginx")) || !isProtected(shell) {
+		t.Errorf("want only %s protected", shell)
+	}
+}
+
 func TestKeepAliveRemovesAKilledRehearsal(t *testing.T) {
 	s := Server{Kind: Nginx, Command: "true", Dir: t.TempDir()}
 	writeFile(t, s.trialFile(), perRequest[0])
@@ -104,11 +126,16 @@ func TestSavedCommandsGiveWayToTheUsualReload(t *testing.T) {
 		{"haproxy -c -q -f /a.cfg && systemctl kill --kill-who=main --signal=USR2 haproxy.service", true, true},
 		{"haproxy -c -q -f /a.cfg && pkill -USR2 --pidfile /run/h.pid --exact haproxy", false, false},
 		{"haproxy -c -q -f /a.cfg && pkill -USR2 --oldest --exact haproxy", false, true},
-		{"systemctl reload caddy.service", true, true},
+		{"service haproxy reload", true, true},
 		{"systemctl reload caddy; logger reloaded", true, false},
 	} {
-		if got := isGenerated(c.command, c.found); got != c.want {
-			t.Errorf("isGenerated(%q, %v) = %v, want %v", c.command, c.found, got, c.want)
+		var p *process
+		if c.found {
+			p = &process{}
+		}
+
+		if got := (Server{Command: c.command}).hasGeneratedCommand(t.Context(), p); got != c.want {
+			t.Errorf("%q with a process: %v: got %v, want %v", c.command, c.found, got, c.want)
 		}
 	}
 }

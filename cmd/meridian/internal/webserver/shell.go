@@ -20,6 +20,8 @@ const (
 	// A server has this long to start its new workers, and twice as long again as its reload command took.
 	workerTimeout = 5 * time.Second
 	workerPoll    = 50 * time.Millisecond
+
+	leavingTime = 2 * time.Second
 )
 
 // ErrNoEffect is the error for a step that has reported no failure, although the running server does not follow it.
@@ -34,6 +36,15 @@ func run(ctx context.Context, line string, mode Mode) error {
 
 	_, err := shell(ctx, line, "MERIDIAN_CONNECTIONS="+want)
 	return err
+}
+
+// awaitLeaving gives the busy clients of HTTP/1.1 time to follow the header that closes their connections. A reload would
+// close those between two requests, and so fail any that is on its way.
+func awaitLeaving(ctx context.Context) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(leavingTime):
+	}
 }
 
 // reloadWorkers is like run, but also waits until a master process has started new workers. A master that rejects its

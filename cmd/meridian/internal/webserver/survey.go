@@ -18,9 +18,22 @@ type Survey struct {
 	Logs      []string      // the files of its access logs, without those that only repeat another
 	InJournal bool          // it logs requests, and they are likely to be in its unit's journal if they are in no file
 	Flush     time.Duration // how long it may buffer a line; 0 if it does not, or that has no bound
-	AllStatus bool          // it is known to log a request whatever the status is
-	Hazards   []string      // the settings that may keep a request from a file, with their remedies
+	Filter    Filter
+	Hazards   []Hazard
 }
+
+// A Filter says whether a request's status decides if it is logged.
+type Filter int
+
+// The filters.
+const (
+	UnknownStatuses Filter = iota
+	AllStatuses
+	SomeStatuses
+)
+
+// A Hazard is a setting that may keep a request from a file.
+type Hazard struct{ Cause, Remedy string }
 
 // A Listener is a TCP port on which a server takes requests.
 type Listener struct {
@@ -50,9 +63,9 @@ func (s Server) Survey(ctx context.Context) Survey {
 }
 
 // addHazard adds a hazard, unless the survey has it.
-func (s *Survey) addHazard(text string) {
-	if !slices.Contains(s.Hazards, text) {
-		s.Hazards = append(s.Hazards, text)
+func (s *Survey) addHazard(cause, remedy string) {
+	if h := (Hazard{cause, remedy}); !slices.Contains(s.Hazards, h) {
+		s.Hazards = append(s.Hazards, h)
 	}
 }
 

@@ -25,8 +25,8 @@ sed -i 's/^  listen: "127.0.0.1:8080"/  listen: "0.0.0.0:8080"\n  insecure: true
 systemctl restart meridian
 ` + awaitReady + `
 meridian service create www.gtm.example.com --check http://www.gtm.example.com/healthz $SERVERS --dry-run |
-	sed 's/ttl: 30.*/ttl: 5/; /^Dry run/d' >/root/shop.yaml
-meridian zone create gtm.example.com --yes || true
+	sed 's/ttl: 30[a-z]*/ttl: 5/; /^Dry run/d' >/root/shop.yaml
+meridian zone create gtm.example.com --yes
 meridian apply -f /root/shop.yaml --yes
 meridian token create web --role sidecar --scope 'region/*' --scope 'reboot/*' >/root/token
 `

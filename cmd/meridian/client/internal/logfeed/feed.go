@@ -31,7 +31,7 @@ const retryAfterRefusal = 5 * time.Second
 // droppedFor is how long a journal counts as dropping lines after it has said so. It does that every 30 s by default.
 const droppedFor = 65 * time.Second
 
-var errDropped = errors.New("journald drops lines above its rate limit; give the unit LogRateLimitIntervalSec=1s and LogRateLimitBurst=1000000")
+var errDropped = errors.New(logproof.RateLimit.Cause + "; " + logproof.RateLimit.Remedy)
 
 // The subjects of Feed.Notify that are reported after every period. The others are reported only with an error.
 const (
@@ -61,6 +61,7 @@ type Feed struct {
 
 	preparedAt time.Time // when the endpoint was last found and the probes' traits were read; zero if that is due
 	retryAt    time.Time // before which nothing is sent
+	watchedAt  time.Time // when Watch was called
 
 	refusedAt map[string]time.Time // when a node last refused each of the laterFields
 }
@@ -171,15 +172,19 @@ func (f *Feed) closePeriod(from, to time.Time, missing, unread error) {
 	f.Notify(Parsing, unparsable)
 }
 
-// proof returns the proof for a heartbeat, or nil if the feed gives none. What marks do not settle counts against the logs.
+// proof returns the proof for a heartbeat, or nil if the feed gives none.
 func (f *Feed) proof(missing error) *tail.Proof {
 	if f.Verifier == nil {
 		return nil
 	}
 
 	p := f.Verifier.Proof()
+	if p.Problem != "" || p.Unverified == "" {
+		return &p
+	}
+
+	// Where no marked request can show that nothing is lost, a missing file or journald's own report is a problem.
 	switch {
-	case p.Problem != "" || p.Unverified == "":
 	case missing != nil:
 		p.Problem = missing.Error()
 	case f.dropsLines():

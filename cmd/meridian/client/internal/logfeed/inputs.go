@@ -44,7 +44,7 @@ func (f *Feed) open(ctx context.Context) (inputs []input, ended <-chan error, _ 
 				ended = done
 			}
 		case isJournal:
-			j := &journal{ctx: ctx, unit: unit, yield: count, dropped: func() { f.droppedAt.Store(time.Now().Unix()) }}
+			j := &journal{ctx: ctx, unit: unit, since: f.watchedAt, yield: count, dropped: func() { f.droppedAt.Store(time.Now().Unix()) }}
 			j.start()
 			inputs = append(inputs, j)
 		default:
@@ -62,7 +62,9 @@ func (f *Feed) open(ctx context.Context) (inputs []input, ended <-chan error, _ 
 // done or stop is called.
 func (f *Feed) Watch(ctx context.Context) (read, stop func(), _ error) {
 	ctx, cancel := context.WithCancel(ctx)
+	f.watchedAt = time.Now()
 	inputs, _, err := f.open(ctx)
+
 	read = func() { _, _ = pollAll(inputs) } // a log that cannot be read shows no line
 	stop = func() {
 		cancel()
@@ -141,7 +143,8 @@ type journal struct {
 	ctx     context.Context // ends journalctl
 	unit    string
 	yield   func(line string)
-	dropped func() // is called when journald says that it has dropped lines
+	dropped func()    // is called when journald says that it has dropped lines
+	since   time.Time // if it is set, no line after it is missed while journalctl starts
 	done    chan error
 }
 
@@ -171,6 +174,9 @@ func (in *journal) follow() error {
 	var complaint bytes.Buffer
 	cmd := JournalCommand(in.ctx, in.unit, 0, "--follow", "+", "MESSAGE_ID="+droppedMessage, "OBJECT_SYSTEMD_UNIT="+serviceName(in.unit))
 	cmd.Stderr = &complaint
+	if !in.since.IsZero() {
+		cmd.Args = append(cmd.Args, "--lines=all", fmt.Sprint("--since=@", in.since.Unix()))
+	}
 
 	out, err := cmd.StdoutPipe()
 	if err == nil {

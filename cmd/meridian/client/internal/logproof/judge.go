@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/marker"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
@@ -20,16 +21,28 @@ const (
 	checkRounds = 10
 
 	maxCauses = 2 // that a problem names
+
+	switchAdvice = "To trust the log without proof, run meridian sidecar setup --no-marked-requests"
 )
+
+// RateLimit is the hazard of a log in the journal.
+var RateLimit = webserver.Hazard{
+	Cause:  "journald drops lines above its rate limit",
+	Remedy: "give the unit LogRateLimitIntervalSec=1s and LogRateLimitBurst=1000000",
+}
 
 var errSwitchedOff = errors.New("marked requests are switched off")
 
 // judge returns the proof that the marks and the probes give now.
 func (v *Verifier) judge() (p tail.Proof) {
-	if v.choices == nil {
+	switch {
+	case v.choices == nil && v.describeErr != nil && v.NoMarks:
+		return tail.Proof{Waived: true, Unverified: errSwitchedOff.Error()}
+	case v.choices == nil && v.describeErr != nil:
+		return tail.Proof{Problem: fmt.Sprintf("the sidecar cannot ask a node for the server's services (%v). %s", v.describeErr, switchAdvice)}
+	case v.choices == nil:
 		return p
-	}
-	if v.targets() != nil {
+	case v.targets() != nil:
 		v.answeredAt = time.Now()
 	}
 
@@ -81,22 +94,25 @@ func (v *Verifier) describeProblem(target marker.Target, s standing) string {
 	case s.lost:
 		effect = "are answered, but only some appear in the log"
 	case s.onlyErrors:
-		effect = "fail, and the log shows nothing but errors"
+		effect = "get no page, and the log shows no request that does"
 	}
 
-	causes := slices.Clone(v.survey.Hazards)
+	hazards := slices.Clone(v.survey.Hazards)
 	if slices.ContainsFunc(v.Logs, func(log string) bool { return strings.HasPrefix(log, "journal:") }) {
-		causes = append(causes, "journald drops lines above its rate limit, so give the unit LogRateLimitIntervalSec=1s and LogRateLimitBurst=1000000")
+		hazards = append(hazards, RateLimit)
 	}
 	if i := slices.IndexFunc(v.survey.Logs, func(log string) bool { return !slices.Contains(v.Logs, log) }); i >= 0 {
-		causes = append(causes, v.survey.Logs[i]+" is not followed, so add it with --log")
+		hazards = append(hazards, webserver.Hazard{Cause: v.survey.Logs[i] + " is not followed", Remedy: "add it with --log"})
 	}
-	if causes == nil {
-		causes = []string{"the log is buffered, filtered or written elsewhere, so log each request at once, and name that file with --log"}
+	if hazards == nil {
+		hazards = []webserver.Hazard{{Cause: "the log is buffered, filtered or written elsewhere", Remedy: "log each request at once, and name that file with --log"}}
 	}
 
-	return fmt.Sprintf("the sidecar's marked requests for %v %s. Most likely %s. To trust the log without them, run meridian sidecar setup --no-marked-requests",
-		target, effect, strings.Join(causes[:min(len(causes), maxCauses)], "; or "))
+	text := fmt.Sprintf("the sidecar's marked requests for %v %s.", target, effect)
+	for i, h := range hazards[:min(len(hazards), maxCauses)] {
+		text += fmt.Sprintf(" %s %s; %s.", []string{"The likely cause is that", "Another may be that"}[i], h.Cause, h.Remedy)
+	}
+	return text + " " + switchAdvice
 }
 
 // A Result is what [Verifier.Check] has found.
@@ -116,7 +132,7 @@ func (v *Verifier) Check(ctx context.Context, read func()) (r Result) {
 		rounds++
 
 		unsent := v.choices != nil && r.Targets == nil
-		return r.Until == 0 && r.Problem == "" && !unsent && rounds <= checkRounds*(1+len(r.Targets)/maxPerRound)
+		return r.Until == 0 && !unsent && rounds <= checkRounds*(1+len(r.Targets)/maxPerRound)
 	})
 
 	for _, target := range r.Targets {

@@ -58,7 +58,7 @@ type ledger struct {
 	byID     map[string]*mark
 	trails   map[marker.Target]*trail
 	showsIDs bool            // some log has shown the ID of a mark
-	succeeds map[string]bool // the logs that have shown a page or a redirect
+	succeeds map[string]bool // the logs that have shown a success
 }
 
 func newLedger() *ledger {
@@ -116,7 +116,7 @@ func (l *ledger) see(line shipper.Line, r accesslog.Request) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	if r.Status >= http.StatusOK && r.Status < http.StatusBadRequest {
+	if r.Status >= http.StatusOK && r.Status < http.StatusMultipleChoices {
 		l.succeeds[line.Log] = true
 	}
 
@@ -130,7 +130,7 @@ func (l *ledger) see(line shipper.Line, r accesslog.Request) bool {
 	}
 
 	m.logs = append(m.logs, line.Log)
-	if failed := r.Status >= http.StatusBadRequest || r.Unanswered; m.arrived || (failed && !l.succeeds[line.Log] && !l.survey.AllStatus) {
+	if m.arrived || l.mayHideSuccesses(line.Log, r) {
 		return true
 	}
 
@@ -138,6 +138,17 @@ func (l *ledger) see(line shipper.Line, r accesslog.Request) bool {
 	m.arrived = true
 	t.delay = max(t.delay, time.Since(m.sentAt))
 	return true
+}
+
+// mayHideSuccesses reports whether a log that has a request may still leave out those that succeed.
+func (l *ledger) mayHideSuccesses(log string, r accesslog.Request) bool {
+	switch {
+	case l.succeeds[log] || l.survey.Filter == webserver.AllStatuses:
+		return false
+	case l.survey.Filter == webserver.SomeStatuses:
+		return r.Status != 0 || r.Unanswered
+	}
+	return r.Status >= http.StatusBadRequest || r.Unanswered
 }
 
 // resembling returns the oldest mark that a request may be, in a log with neither the query nor the User-Agent, or nil.

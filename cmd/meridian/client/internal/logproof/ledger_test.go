@@ -85,7 +85,9 @@ func TestProofFollowsTheLog(t *testing.T) {
 		{"a sampled one", simulatedLog{status: 200, arrival: loses(func(s int) bool { return s%3 == 0 })}, -1, true},
 		{"one that has lost a line", simulatedLog{status: 200, arrival: loses(func(s int) bool { return s == 20 })}, 29, false},
 		{"one that may have only errors", simulatedLog{status: 404, arrival: prompt}, -1, true},
-		{"one that has all statuses", simulatedLog{status: 404, survey: webserver.Survey{AllStatus: true}, arrival: prompt}, 29, false},
+		{"one that has all statuses", simulatedLog{status: 404, survey: webserver.Survey{Filter: webserver.AllStatuses}, arrival: prompt}, 29, false},
+		{"one with redirects", simulatedLog{status: 302, arrival: prompt}, 29, false},
+		{"one that may have only those", simulatedLog{status: 302, survey: webserver.Survey{Filter: webserver.SomeStatuses}, arrival: prompt}, -1, true},
 		{"a buffer that was flushed once", simulatedLog{status: 200, arrival: flushed}, -1, false},
 		{"one whose time is known", simulatedLog{status: 200, survey: webserver.Survey{Flush: 20 * time.Second}, arrival: flushed}, 10, false},
 	} {

@@ -68,6 +68,7 @@ type Verifier struct {
 	skipped     []api.ServerSite // those without a followed log, or beyond maxSites
 	choices     []marker.Choice  // nil before the first
 	describedAt time.Time
+	describeErr error
 	chosenAt    time.Time
 	answeredAt  time.Time // when a site last had a target, or the marks began
 	sentAt      time.Time
@@ -197,7 +198,8 @@ func (v *Verifier) describe(ctx context.Context) bool {
 	}
 
 	server, survey, err := v.Describe(ctx)
-	if err != nil { // the feeds report a node that does not answer
+	v.describeErr = err
+	if err != nil {
 		return !v.describedAt.IsZero()
 	}
 

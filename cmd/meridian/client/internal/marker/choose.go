@@ -70,7 +70,8 @@ func (s Sender) Choose(ctx context.Context, server Server) []Choice {
 	return choices
 }
 
-// chooseFor returns the targets of a site's first name that is served, or else of the first that gets any response.
+// chooseFor returns the targets of a site's first name that is served, or else of the first that gets any response. If the
+// web server has no site of that name, a default site may have answered, so it adds the targets of a name that it does have.
 func (s Sender) chooseFor(ctx context.Context, server Server, site api.ServerSite) Choice {
 	byName := make([][]attempt, len(site.Names))
 	var requests sync.WaitGroup
@@ -84,16 +85,21 @@ func (s Sender) chooseFor(ctx context.Context, server Server, site api.ServerSit
 	requests.Wait()
 
 	var chosen []attempt
-	for _, attempts := range byName {
-		if best := likeliest(attempts); chosen == nil || (!slices.ContainsFunc(chosen, attempt.isServed) && slices.ContainsFunc(best, attempt.isServed)) {
+	for i, attempts := range byName {
+		best := likeliest(attempts)
+		served := slices.ContainsFunc(best, attempt.isServed)
+		switch {
+		case chosen == nil || (served && !slices.ContainsFunc(chosen, attempt.isServed)):
 			chosen = best
+		case served && server.hasSite(site.Names[i]) && !server.hasSite(chosen[0].Name):
+			chosen = append(best, chosen...)
 		}
 	}
 
 	choice := Choice{Site: site}
 	for _, a := range chosen {
 		choice.Targets = append(choice.Targets, a.Target)
-		if path := server.healthPath(); !a.isServed() && path != "" { // a success shows that the log has more than errors
+		if path := server.healthPath(); a.status >= http.StatusMultipleChoices && path != "" { // a success shows that the log has more than errors
 			a.Path = path
 			_, _ = s.Send(ctx, a.Target)
 		}
@@ -139,6 +145,9 @@ func (s Server) candidates(name string) (list []attempt) {
 	listeners := s.listenersFor(name)
 	if len(listeners) == 0 {
 		listeners = s.likelyListeners()
+		if slices.ContainsFunc(s.Checks, func(c api.ServerCheck) bool { return c.Tls }) { // then port 80 has something else
+			listeners = slices.DeleteFunc(listeners, func(l webserver.Listener) bool { return l.Port == 80 })
+		}
 	}
 
 	for _, l := range listeners {
@@ -153,6 +162,11 @@ func (s Server) candidates(name string) (list []attempt) {
 
 	slices.SortStableFunc(list, func(a, b attempt) int { return cmp.Compare(a.rank, b.rank) })
 	return list
+}
+
+// hasSite reports whether the web server on this machine has a site of some name.
+func (s Server) hasSite(name string) bool {
+	return slices.ContainsFunc(s.Listeners, func(l webserver.Listener) bool { return l.Serves(name) })
 }
 
 // hasListener reports whether the web server on this machine has a port.

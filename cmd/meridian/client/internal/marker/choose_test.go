@@ -3,6 +3,9 @@ package marker
 import (
 	"errors"
 	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"testing"
 
@@ -46,6 +49,7 @@ func TestClientsPorts(t *testing.T) {
 		{"a site beside a default site", named, map[int]int{80: 200, 8000: 200}, "[8000]"},
 		{"a site beside an internal port", elsewhere, map[int]int{8000: 200, 9000: 200}, "[8000]"},
 		{"an unknown web server", serverWith(probes("", 8000)), map[int]int{8000: 200}, "[8000]"},
+		{"one with TLS beside another page", serverWith([]api.ServerCheck{{Port: 8443, Path: "/", Tls: true}}), map[int]int{80: 200, 8443: 200}, "[8443]"},
 		{"a database", serverWith([]api.ServerCheck{{Port: 5432}}), map[int]int{80: 200, 5432: 200}, "[]"},
 	} {
 		attempts := c.server.candidates(name)
@@ -80,5 +84,20 @@ func TestProbesQualifyByNameAndPort(t *testing.T) {
 		if got := c.server.ProbePath(api.ServerSite{Names: []string{name}}); got != c.want {
 			t.Errorf("%s: path = %q, want %q", c.name, got, c.want)
 		}
+	}
+}
+
+func TestDefaultSiteDoesNotStandForANamedOne(t *testing.T) {
+	web := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer web.Close()
+
+	port := web.Listener.Addr().(*net.TCPAddr).Port
+	server := serverWith(probes(name, port), port, port)
+	server.Host = "127.0.0.1"
+	server.Listeners[1].Names = []string{name}
+	server.Sites = []api.ServerSite{{Names: []string{"www.gtm.example.com", name}}}
+
+	if got := (Sender{}).Choose(t.Context(), server)[0]; len(got.Targets) != 2 || got.Targets[0].Name != name {
+		t.Errorf("got %+v, want both names", got)
 	}
 }

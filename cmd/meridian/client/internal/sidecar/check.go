@@ -49,6 +49,14 @@ type Finding struct {
 	Text     string   `json:"text"`
 	Doubtful bool     `json:"doubtful,omitempty"` // no step has failed, but the job does not have its effect
 	Warnings []string `json:"warnings,omitempty"` // what should be changed
+
+	doubt error // the error that Text is from, if there is one
+}
+
+// withDoubt returns the finding for a job that has no effect.
+func (f Finding) withDoubt(err error) Finding {
+	f.Text, f.Doubtful, f.doubt = err.Error(), true, err
+	return f
 }
 
 // Check takes the steps of a job that can fail, and returns what it found. running says whether the sidecar has been started.
@@ -79,10 +87,7 @@ func (c Checker) Try(ctx context.Context, job string) (f Finding, err error) {
 
 	ran := c.s.closer.interrupt(ctx, func() error {
 		f, err = c.checkClose(ctx, true)
-		if f.Doubtful {
-			return errors.New(f.Text)
-		}
-		return nil
+		return f.doubt
 	})
 	if !ran {
 		return f, ctx.Err()

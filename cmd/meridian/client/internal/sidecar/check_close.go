@@ -14,7 +14,7 @@ import (
 const closeMargin = 3 * time.Second
 
 // caddyLimits says what cannot be done harmlessly with Caddy.
-const caddyLimits = ". In a drain, one reload ends its HTTP/2 connections and WebSockets; later ones, and those of HTTP/3, may stay open"
+const caddyLimits = ". With TLS, one reload in a drain ends the open HTTP/2 connections and WebSockets; later ones, and those of HTTP/3, may stay open"
 
 // checkClose checks the web server's configuration, and has the server load the sidecar's line. With byEffect set, it also has
 // the server close connections, and looks whether it does.
@@ -36,8 +36,7 @@ func (c Checker) checkClose(ctx context.Context, byEffect bool) (f Finding, err 
 
 	switch {
 	case errors.Is(err, webserver.ErrNoEffect):
-		f.Text, f.Doubtful = err.Error(), true
-		return f, nil
+		return f.withDoubt(err), nil
 	case err != nil:
 		return f, err
 	case web.Kind == "":
@@ -52,13 +51,13 @@ func (c Checker) checkClose(ctx context.Context, byEffect bool) (f Finding, err 
 
 	if byEffect {
 		text, err := c.tryClosing(ctx)
-		f.Text += text
 		if err != nil {
-			f.Text, f.Doubtful = err.Error(), true
+			return f.withDoubt(err), nil
 		}
+		f.Text += text
 	}
 
-	if web.Kind == webserver.Caddy && !f.Doubtful {
+	if web.Kind == webserver.Caddy {
 		f.Text += caddyLimits
 	}
 	return f, nil

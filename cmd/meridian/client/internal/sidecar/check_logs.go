@@ -79,7 +79,7 @@ func (c Checker) tryLogs(ctx context.Context, logs []string) (f Finding) {
 	r := verifier.Check(ctx, read)
 	switch {
 	case r.Problem != "":
-		f.Text, f.Doubtful = "no drain of this server is safe while "+r.Problem, true
+		f.Text, f.Doubtful = "no drain of this server can be safe, because "+r.Problem, true
 	case r.Targets != nil:
 		f.Text = fmt.Sprintf("; a marked request for %v has appeared", r.Targets[0])
 	}

@@ -84,7 +84,8 @@ func (c *closer) interrupt(ctx context.Context, trial func() error) bool {
 
 		c.doubt = ""
 		if err := trial(); err != nil {
-			c.doubt = "at the last set-up, " + err.Error()
+			c.doubt = "at the last set-up, " + forCluster(err)
+			c.log.Warn("the set-up's trial has had no effect", "error", err)
 		}
 
 		c.unsure = c.unsure || (c.mode == webserver.KeepAlive && c.web.MayBeClosing())

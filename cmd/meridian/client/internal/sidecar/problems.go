@@ -69,14 +69,17 @@ func (p *problems) of(job string) string {
 
 	for _, subject := range slices.Sorted(maps.Keys(p.current)) {
 		one := p.current[subject]
-		if one.job != job {
-			continue
+		if one.job == job {
+			return forCluster(one.err)
 		}
-
-		if failed, ok := errors.AsType[*webserver.CommandError](one.err); ok {
-			return fmt.Sprintf("a command failed (%v); see the sidecar's log", failed.Err)
-		}
-		return one.err.Error()
 	}
 	return ""
+}
+
+// forCluster returns the text of an error without a command's line and output, which may hold secrets.
+func forCluster(err error) string {
+	if failed, ok := errors.AsType[*webserver.CommandError](err); ok {
+		return fmt.Sprintf("a command failed (%v); see the sidecar's log", failed.Err)
+	}
+	return err.Error()
 }

@@ -144,6 +144,18 @@ func TestCommandsStayOnTheServer(t *testing.T) {
 	if got := p.of(feed.JobClose); !strings.Contains(got, "exit status 3") || strings.Contains(got, "hunter2") {
 		t.Errorf("the cluster is told %q, want the status without the command or its output", got)
 	}
+
+	web := webserver.Server{Command: "echo hunter2 >&2; exit 3", Dir: t.TempDir()}
+	c := newCloser(web, slog.New(slog.DiscardHandler), p)
+	go c.run(t.Context())
+
+	c.interrupt(t.Context(), func() error { return web.Load(t.Context()) })
+	c.interrupt(t.Context(), func() error {
+		if got := c.warning(); !strings.Contains(got, "exit status 3") || strings.Contains(got, "hunter2") {
+			t.Errorf("after a trial, the cluster is told %q", got)
+		}
+		return nil
+	})
 }
 
 func TestIdentity(t *testing.T) {
