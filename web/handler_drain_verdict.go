@@ -121,7 +121,9 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 	if v.GiveWay {
 		facts.AddLasting("the drain gives way when nothing else works")
 	}
-	if v.ExpiresAt != 0 {
+	if v.Reboot {
+		facts.Notes = append(facts.Notes, "clients return once the server is back, and the drain expires at "+expiryText(v))
+	} else if v.ExpiresAt != 0 {
 		facts.Notes = append(facts.Notes, "clients return at "+expiryText(v)+", when the drain expires")
 	}
 	if strings.HasPrefix(v.Target, "service/") {

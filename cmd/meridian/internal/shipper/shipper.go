@@ -213,7 +213,7 @@ func (s *Shipper) Count(file, line string) {
 
 // isTraffic reports whether a request is neither marked, a probe nor for an ignored path. The caller must hold s.mu.
 func (s *Shipper) isTraffic(line Line, r accesslog.Request) bool {
-	line.Mark, line.Probe = findMark(line.Text), s.takeProbe(r)
+	line.Mark, line.Probe = findMark(line.Text), s.isProbe(r)
 	ignored := r.Path != "" && slices.Contains(s.IgnoredPaths, r.Path)
 	if ignored && line.Mark == "" && !line.Probe && r.Path != "/" { // the root is what a marked request asks for
 		return false
@@ -223,22 +223,19 @@ func (s *Shipper) isTraffic(line Line, r accesslog.Request) bool {
 	if s.Witness != nil {
 		marked = s.Witness(line, r)
 	}
-	return !marked && !line.Probe && !ignored
+	return !marked && !line.Probe && !ignored && !s.takeBareProbe(r)
 }
 
-// takeProbe reports whether r counts as a probe. Clients can share a member's address. So without a User-Agent, a request
-// must be for a monitor's path other than the root, and bare connections are probes only up to the rate at which those
-// are sent. The caller must hold s.mu.
-func (s *Shipper) takeProbe(r accesslog.Request) bool {
-	switch {
-	case r.Probe:
-		return true
-	case !slices.Contains(s.Probers, r.Client):
-		return false
-	case strings.HasPrefix(r.Path, "/"):
-		return r.Path != "/" && slices.Contains(s.ProbePaths, r.Path)
-	}
-	return s.takeCredit(r.Client)
+// isProbe reports whether a request is a probe. Clients can share a member's address. So without a User-Agent, it must be for a
+// monitor's path other than the root. The caller must hold s.mu.
+func (s *Shipper) isProbe(r accesslog.Request) bool {
+	return r.Probe || (slices.Contains(s.Probers, r.Client) && r.Path != "/" && slices.Contains(s.ProbePaths, r.Path))
+}
+
+// takeBareProbe reports whether a connection without a request counts as a probe. Those of a member do, up to the rate at which
+// it sends probes. The caller must hold s.mu.
+func (s *Shipper) takeBareProbe(r accesslog.Request) bool {
+	return slices.Contains(s.Probers, r.Client) && !strings.HasPrefix(r.Path, "/") && s.takeCredit(r.Client)
 }
 
 // mayBeProbe reports whether a request that counts as traffic may still be a probe, in a log without the User-Agent or

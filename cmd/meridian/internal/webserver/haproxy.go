@@ -42,9 +42,9 @@ type haproxy struct {
 
 // A section is one of HAProxy's configuration.
 type section struct {
-	kind  string
-	raw   bool       // its mode is tcp
-	lines [][]string // the words of each
+	kind, name string
+	raw        bool       // its mode is tcp
+	lines      [][]string // the words of each
 }
 
 // configs returns the files and directories of the configuration.
@@ -88,7 +88,7 @@ func parseHAProxy(config string) (list []*section) {
 			defaults = &section{kind: words[0], raw: true}
 			current = defaults
 		case slices.Contains(haproxySections, words[0]):
-			current = &section{kind: words[0], raw: defaults.raw}
+			current = &section{kind: words[0], name: cmp.Or(words[1:]...), raw: defaults.raw}
 			list = append(list, current)
 		case words[0] == "mode":
 			current.raw = !slices.Contains(words, "http")

@@ -71,3 +71,22 @@ func TestHAProxyAdvice(t *testing.T) {
 		}
 	}
 }
+
+func TestReloadWouldChangeAProxy(t *testing.T) {
+	const (
+		config = "frontend web\n  bind :80\nbackend app\n  server a 10.0.0.1:80 maxconn 5\n"
+		stats  = "# pxname,svname,slim,status\nweb,FRONTEND,4000,OPEN\napp,a,5,UP\napp,BACKEND,400,UP\n"
+	)
+
+	for _, c := range []struct{ old, changed, want string }{
+		{"", "", ""},
+		{"OPEN", "STOP", "web/FRONTEND"},
+		{"4000", "77", "web/FRONTEND"},
+		{"a,5", "a,7", "app/a"},
+		{"app,a,5,UP\n", "", "app/a"},
+	} {
+		if got := changedProxy(strings.Replace(stats, c.old, c.changed, 1), "4000", config); got != c.want {
+			t.Errorf("with %q for %q: got %q, want %q", c.changed, c.old, got, c.want)
+		}
+	}
+}

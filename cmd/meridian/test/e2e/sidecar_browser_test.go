@@ -113,6 +113,11 @@ func drainUnderBrowsers(l *sidecarLab, token, kind, program string) {
 	m.awaitKeepAlive(false)
 	awaitPages(35) // which takes longer than a second reload of HAProxy, and than two of nginx's limits on the age
 
+	// Only HTTP/3 keeps an HAProxy from being reloaded here, so nothing else may be taken for a loss.
+	if out := l.cli("server", "list", m.host); strings.Contains(out, "warning") != (kind == "haproxy" && len(protocols) == 3) {
+		l.T.Errorf("the server's warnings are wrong:\n%s", out)
+	}
+
 	l.cli("undrain", m.host)
 	m.awaitLog("keep-alive is on again")
 	awaitPages(3)

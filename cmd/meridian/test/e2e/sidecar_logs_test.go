@@ -88,10 +88,11 @@ type logCase struct {
 	kind, name   string
 	global, site string
 
-	relay   func(second int, lines []byte) (pass, keep []byte) // stands between the server and the followed file; may be nil
-	rotated bool
-	idle    bool // it has no clients
-	off     bool // it is switched off once its clients have left
+	relay      func(second int, lines []byte) (pass, keep []byte) // stands between the server and the followed file; may be nil
+	rotated    bool
+	probesRoot bool // its monitor asks for /
+	idle       bool // it has no clients
+	off        bool // it is switched off once its clients have left
 
 	flush time.Duration
 	cause string // that the verdict must name; empty for a sound log
@@ -122,6 +123,7 @@ var logCases = []logCase{
 	{kind: "nginx", name: "limited", relay: limit, cause: "--no-marked-requests"},
 	{kind: "nginx", name: "rotated", rotated: true},
 	{kind: "nginx", name: "standby", site: "location = /healthz { access_log off; return 200; }", idle: true},
+	{kind: "nginx", name: "root-unlogged", site: "location = / { access_log off; return 200; }", probesRoot: true},
 	{kind: "nginx", name: "off", off: true},
 
 	{kind: "haproxy", name: "buffered", global: haproxyLog, relay: buffer, flush: 5 * time.Second},
@@ -166,7 +168,13 @@ func (c logCase) run(l *sidecarLab, token string) {
 
 	m := c.startMachine(l, app.Listener.Addr().String())
 	name := c.kind + "-" + c.name
-	l.addService(name, "endpoints: [{name: a, address: "+m.host+"}]")
+	monitor := ""
+	if c.probesRoot {
+		monitor = ", monitor: root"
+		l.Must(l.CallAPI(0, http.MethodPut, "/config?merge=true", "application/yaml",
+			fmt.Appendf(nil, "monitors: [{name: root, http: {port: %s}, %s}]", l.port, harness.SteadyMonitor), nil))
+	}
+	l.addService(name, "endpoints: [{name: a, address: "+m.host+monitor+"}]")
 
 	// The twin has the same log, and gets the verdict of a release without proofs.
 	twin := "endpoint/" + name + "-twin/a"

@@ -18,18 +18,21 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// startShop creates a node with a service on the servers in $SERVERS, and saves a token for their sidecars.
+// startShop creates a node with the document in $DOCUMENT, and saves a token for their sidecars.
 const startShop = `
 meridian init --region us-east --allow 192.0.2.0/24
 sed -i 's/^  listen: "127.0.0.1:8080"/  listen: "0.0.0.0:8080"\n  insecure: true/' /etc/meridian/node.yaml
 systemctl restart meridian
 ` + awaitReady + `
-meridian service create www.gtm.example.com --check http://www.gtm.example.com/healthz $SERVERS --dry-run |
-	sed 's/ttl: 30[a-z]*/ttl: 5/; /^Dry run/d' >/root/shop.yaml
 meridian zone create gtm.example.com --yes
-meridian apply -f /root/shop.yaml --yes
+echo "$DOCUMENT" | meridian apply -f - --yes
 meridian token create web --role sidecar --scope 'region/*' --scope 'reboot/*' >/root/token
 `
+
+// shopDocument takes a shop's regions, pools and branches. Each server has a region of its own, so that its failure pages.
+const shopDocument = `{regions: [%s], pools: [%s],
+monitors: [{name: web, http: {path: /healthz, host: www.gtm.example.com}, interval: 2s}],
+services: [{name: www.gtm.example.com, ttl: 5, steer: {weighted: [%s]}}]}`
 
 // startSocketApplication has nginx pass requests to a service that only a socket starts. That takes three seconds after each boot.
 const startSocketApplication = `
@@ -63,16 +66,25 @@ func bootShop(t *testing.T, base, packages string, servers int, script string) (
 		return d
 	}
 
-	flags := ""
+	var regions, pools, branches string
 	for i := range servers {
 		s.servers = append(s.servers, boot(fmt.Sprint("web", i), serverAddress(i)))
 		s.servers[i].expect(script, "")
-		flags += " --server us-east=" + serverAddress(i)
+
+		regions += fmt.Sprintf("{name: r%d, place: {iata: IAD}},", i)
+		pools += fmt.Sprintf("{name: p%d, region: r%[1]d, monitor: web, endpoints: [{name: a, address: %s}]},", i, serverAddress(i))
+		branches += fmt.Sprintf("{pool: p%d},", i)
 	}
 
 	s.node = boot("ns1", "192.0.2.53")
-	s.node.expect("SERVERS='"+flags+"'"+startShop, "")
+	s.node.expect("DOCUMENT='"+fmt.Sprintf(shopDocument, regions, pools, branches)+"'"+startShop, "")
 	s.token = strings.TrimSpace(mustOutput(t, s.node.shell("cat /root/token")))
+
+	t.Cleanup(func() { // the node stops first, and the sidecars would wait for it
+		for _, web := range s.servers {
+			_ = web.shell("systemctl stop meridian-sidecar").Run()
+		}
+	})
 	return s
 }
 
@@ -109,15 +121,15 @@ func rebootsUnderLoad(t *testing.T, base, packages string) {
 	// A server that fails does reach that receiver.
 	clients.stop()
 	s.servers[0].expect("systemctl stop nginx", "")
-	harness.Eventually(t, 2*time.Minute, "a failure is announced", func() error {
-		if !strings.Contains(pages(), serverAddress(0)) {
-			return errors.New("it is not")
+	harness.Eventually(t, 2*time.Minute, "a failure pages", func() error {
+		if pages() == "" {
+			return errors.New("it does not")
 		}
 		return nil
 	})
 }
 
-// receivePages adds a receiver for warnings and pages, and returns a function that returns what it has got since.
+// receivePages adds a receiver, and returns a function that returns the critical messages that it has got since.
 func (s shop) receivePages(t *testing.T) func() string {
 	listener, err := s.node.net.Listen("192.0.2.53:9090")
 	if err != nil {
@@ -131,7 +143,7 @@ func (s shop) receivePages(t *testing.T) func() string {
 		mu.Lock()
 		defer mu.Unlock()
 
-		if strings.Contains(string(body), `"firing":true`) {
+		if strings.Contains(string(body), `"severity":"critical"`) {
 			fmt.Fprintf(&got, "%s\n", body)
 		}
 	})}

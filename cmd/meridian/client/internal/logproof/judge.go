@@ -18,7 +18,7 @@ const (
 	// patience is how long a mark may be missing before that is a problem. Until then, the proof only waits for it.
 	patience = 4 * time.Second
 	// checkRounds is how many marks the set-up sends to each target at most.
-	checkRounds = 10
+	checkRounds = 12
 
 	maxCauses = 2 // that a problem names
 
@@ -50,19 +50,16 @@ func (v *Verifier) judge() (p tail.Proof) {
 	var reasons []string
 	for _, c := range v.choices {
 		for _, target := range c.Targets {
-			s := v.ledger.standing(target)
+			s := v.standing(target)
 			times = append(times, s.until)
 			if p.Problem == "" && (s.lost || s.missingFor > patience) {
 				p.Problem = v.describeProblem(target, s)
 			}
 		}
 
-		if c.Targets != nil {
-			continue
-		}
-		if until, ok := v.probes.until(v.server.ProbePath(c.Site)); ok {
+		if until, ok := v.probeProof(c); ok {
 			times = append(times, until)
-		} else {
+		} else if c.Err != nil {
 			reasons = append(reasons, c.Err.Error())
 		}
 	}
@@ -87,6 +84,14 @@ func (v *Verifier) judge() (p tail.Proof) {
 	return p
 }
 
+// probeProof returns the time before which the probes show that all lines have arrived, for a site without targets.
+func (v *Verifier) probeProof(c marker.Choice) (until time.Time, ok bool) {
+	if c.Targets != nil {
+		return until, false
+	}
+	return v.probes.until(v.server.ProbePath(c.Site))
+}
+
 // describeProblem says that the marks for a target are missing, why that may be, and what to do.
 func (v *Verifier) describeProblem(target marker.Target, s standing) string {
 	effect := "are answered, but do not appear in the log"
@@ -103,6 +108,9 @@ func (v *Verifier) describeProblem(target marker.Target, s standing) string {
 	}
 	if i := slices.IndexFunc(v.survey.Logs, func(log string) bool { return !slices.Contains(v.Logs, log) }); i >= 0 {
 		hazards = append(hazards, webserver.Hazard{Cause: v.survey.Logs[i] + " is not followed", Remedy: "add it with --log"})
+	}
+	if s.onlyErrors && v.survey.Filter == webserver.UnknownStatuses {
+		hazards = append(hazards, webserver.Hazard{Cause: "the application fails, or the log leaves out successes", Remedy: "name the web server with --web-server, so that the sidecar can tell"})
 	}
 	if hazards == nil {
 		hazards = []webserver.Hazard{{Cause: "the log is buffered, filtered or written elsewhere", Remedy: "log each request at once, and name that file with --log"}}
@@ -136,7 +144,7 @@ func (v *Verifier) Check(ctx context.Context, read func()) (r Result) {
 	})
 
 	for _, target := range r.Targets {
-		s := v.ledger.standing(target)
+		s := v.standing(target)
 		if logs := slices.Compact(slices.Sorted(slices.Values(s.logs))); len(logs) > 1 {
 			r.Repeats = logs
 		}

@@ -171,6 +171,15 @@ func (l *ledger) resembling(log string, r accesslog.Request) (oldest *mark) {
 	return oldest
 }
 
+// isUnseen reports whether a target has had marks for some time, and none has arrived.
+func (l *ledger) isUnseen(target marker.Target) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	t := l.trails[target]
+	return t != nil && t.delay == 0 && time.Since(t.firstAt) > grace
+}
+
 // standing returns what the marks of a target show now.
 //
 // Each worker of a server may have a buffer of its own, so a mark does not vouch for the lines that others have written

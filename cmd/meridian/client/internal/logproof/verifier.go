@@ -162,6 +162,22 @@ func (v *Verifier) targets() (list []marker.Target) {
 	return list
 }
 
+// standIn returns the target to ask for beside one whose marks have not appeared. ok is false if there is none.
+func (v *Verifier) standIn(target marker.Target) (_ marker.Target, ok bool) {
+	other, ok := v.server.Instead(target)
+	return other, ok && v.ledger.isUnseen(target)
+}
+
+// standing returns what the marks show for a target, or for its stand-in if that has done better.
+func (v *Verifier) standing(target marker.Target) standing {
+	if other, ok := v.standIn(target); ok {
+		if s := v.ledger.standing(other); !s.until.IsZero() {
+			return s
+		}
+	}
+	return v.ledger.standing(target)
+}
+
 // chooseIfDue chooses the targets again if that is due, and reports whether it did. That sends a mark to each.
 func (v *Verifier) chooseIfDue(ctx context.Context) bool {
 	interval := chooseInterval
@@ -221,6 +237,12 @@ func (v *Verifier) describe(ctx context.Context) bool {
 // sendRound starts a mark for each target whose turn it is.
 func (v *Verifier) sendRound(ctx context.Context, requests *sync.WaitGroup) {
 	targets := v.targets()
+	for _, target := range targets {
+		if other, ok := v.standIn(target); ok {
+			targets = append(targets, other)
+		}
+	}
+
 	for range min(len(targets), maxPerRound) {
 		v.next = (v.next + 1) % len(targets)
 		target := targets[v.next]

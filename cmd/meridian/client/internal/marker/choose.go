@@ -5,49 +5,37 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/netip"
+	"net/url"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 const (
 	chooseTimeout = 15 * time.Second
 	sitesAtOnce   = 16
+	maxRedirects  = 3
+	maxOtherSites = 10 // that stand in for a service whose name the web server does not know
 )
-
-// A rank says how likely it is that clients use a port. A service has no port of its own.
-type rank int
-
-const (
-	standard  rank = iota // 443 or 80
-	unprobed              // the web server has it, and no monitor uses it
-	monitored             // it may be only for health checks
-)
-
-// A Server is what is known about a sidecar's server.
-type Server struct {
-	api.ServerSites
-	Listeners []webserver.Listener // of its web server on this machine
-	Remote    bool                 // Host is not an address of this machine, as behind NAT
-}
 
 // A Choice has the targets that stand for the clients of one service.
 type Choice struct {
 	Site    api.ServerSite
 	Targets []Target
-	Err     error // why there are none
+	Err     error // why there are none, or why they may be the wrong ones
 }
 
 // An attempt is a target that clients may use, with the result of a request.
 type attempt struct {
 	Target
-	rank   rank
-	status int
-	err    error
+	rank     rank
+	status   int
+	location *url.URL // of a redirect
+	err      error
 }
 
 // Choose tries the ports of a server, and returns the targets of each of its sites.
@@ -61,7 +49,7 @@ func (s Sender) Choose(ctx context.Context, server Server) []Choice {
 	for i, site := range server.Sites {
 		turns <- struct{}{}
 		sites.Go(func() {
-			choices[i] = s.chooseFor(ctx, server, site)
+			choices[i] = s.ChooseFor(ctx, server, site)
 			<-turns
 		})
 	}
@@ -70,35 +58,27 @@ func (s Sender) Choose(ctx context.Context, server Server) []Choice {
 	return choices
 }
 
-// chooseFor returns the targets of a site's first name that is served, or else of the first that gets any response. If the
-// web server has no site of that name, a default site may have answered, so it adds the targets of a name that it does have.
-func (s Sender) chooseFor(ctx context.Context, server Server, site api.ServerSite) Choice {
-	byName := make([][]attempt, len(site.Names))
-	var requests sync.WaitGroup
-	for i, name := range site.Names {
-		byName[i] = server.candidates(name)
-		for k := range byName[i] {
-			a := &byName[i][k]
-			requests.Go(func() { a.status, a.err = s.Send(ctx, a.Target) })
-		}
-	}
-	requests.Wait()
-
-	var chosen []attempt
-	for i, attempts := range byName {
-		best := likeliest(attempts)
-		served := slices.ContainsFunc(best, attempt.isServed)
-		switch {
-		case chosen == nil || (served && !slices.ContainsFunc(chosen, attempt.isServed)):
-			chosen = best
-		case served && server.hasSite(site.Names[i]) && !server.hasSite(chosen[0].Name):
-			chosen = append(best, chosen...)
-		}
-	}
-
+// ChooseFor returns the targets of one site.
+func (s Sender) ChooseFor(ctx context.Context, server Server, site api.ServerSite) Choice {
 	choice := Choice{Site: site}
+	byName := s.tryNames(ctx, server, site.Names)
+	chosen := server.pickName(byName)
+
+	// A default site has answered. If it has no page, the clients must use a name that Meridian does not know.
+	if others := server.otherSites(); others != nil && !slices.ContainsFunc(site.Names, server.hasSite) {
+		if slices.ContainsFunc(chosen, attempt.isServed) || len(others) > maxOtherSites {
+			choice.Err = fmt.Errorf("the web server has no site named %s, so only its default site was checked; give the monitor the host that clients use", site.Names[0])
+		} else if found := servedOnly(s.tryNames(ctx, server, others)); found != nil {
+			chosen = found
+		}
+	}
+
 	for _, a := range chosen {
-		choice.Targets = append(choice.Targets, a.Target)
+		a = s.follow(ctx, server, a)
+		if !slices.Contains(choice.Targets, a.Target) {
+			choice.Targets = append(choice.Targets, a.Target)
+		}
+
 		if path := server.healthPath(); a.status >= http.StatusMultipleChoices && path != "" { // a success shows that the log has more than errors
 			a.Path = path
 			_, _ = s.Send(ctx, a.Target)
@@ -111,6 +91,83 @@ func (s Sender) chooseFor(ctx context.Context, server Server, site api.ServerSit
 		choice.Err = fmt.Errorf("no port is known on which the server speaks HTTP for %s", site.Service)
 	}
 	return choice
+}
+
+// tryNames sends a request to each candidate of each name, and returns the attempts by name.
+func (s Sender) tryNames(ctx context.Context, server Server, names []string) [][]attempt {
+	var requests sync.WaitGroup
+	byName := make([][]attempt, len(names))
+	for i, name := range names {
+		byName[i] = server.candidates(name)
+		for k := range byName[i] {
+			requests.Go(func() { s.try(ctx, &byName[i][k]) })
+		}
+	}
+
+	requests.Wait()
+	return byName
+}
+
+// try sends the request of an attempt, and records the result there.
+func (s Sender) try(ctx context.Context, a *attempt) {
+	res, err := s.Send(ctx, a.Target)
+	a.err = err
+	if err == nil {
+		a.status = res.StatusCode
+		a.location, _ = res.Location() // most responses have none
+	}
+}
+
+// pickName returns the likeliest attempts of the first name that is served, or else of the first that gets any response. If the
+// web server has no site of that name, a default site may have answered, so it adds those of a name that it does have.
+func (s Server) pickName(byName [][]attempt) (chosen []attempt) {
+	for _, attempts := range byName {
+		best := likeliest(attempts)
+		served := slices.ContainsFunc(best, attempt.isServed)
+		switch {
+		case chosen == nil || (served && !slices.ContainsFunc(chosen, attempt.isServed)):
+			chosen = best
+		case served && s.hasSite(best[0].Name) && !s.hasSite(chosen[0].Name):
+			chosen = append(best, chosen...)
+		}
+	}
+	return chosen
+}
+
+// servedOnly returns the likeliest attempts of each name that are served.
+func servedOnly(byName [][]attempt) (list []attempt) {
+	for _, attempts := range byName {
+		for _, a := range likeliest(attempts) {
+			if a.isServed() {
+				list = append(list, a)
+			}
+		}
+	}
+	return list
+}
+
+// follow returns the attempt at the root of the site to which an attempt redirects, if that is on this server too, and
+// otherwise a. The clients stay there, and it may have another log.
+func (s Sender) follow(ctx context.Context, server Server, a attempt) attempt {
+	for range maxRedirects {
+		if a.location == nil || !a.isServed() {
+			break
+		}
+
+		name := strings.ToLower(a.location.Hostname())
+		port, _ := strconv.Atoi(cmp.Or(a.location.Port(), map[string]string{"http": "80", "https": "443"}[a.location.Scheme]))
+		candidates := server.candidates(name)
+		i := slices.IndexFunc(candidates, func(next attempt) bool { return next.Port == port })
+		if i < 0 || candidates[i].Target == a.Target || (name != a.Name && !server.hasSite(name)) {
+			break
+		}
+
+		if s.try(ctx, &candidates[i]); candidates[i].err != nil {
+			break
+		}
+		a = candidates[i]
+	}
+	return a
 }
 
 // isServed reports whether the attempt got a page or a redirect.
@@ -137,126 +194,4 @@ func likeliest(attempts []attempt) []attempt {
 		}
 	}
 	return nil
-}
-
-// candidates returns the targets at which clients may ask for a name, the likeliest first. It has no port that is not known
-// or likely to speak HTTP, because a database may take such a request for an attack.
-func (s Server) candidates(name string) (list []attempt) {
-	listeners := s.listenersFor(name)
-	if len(listeners) == 0 {
-		listeners = s.likelyListeners()
-		if slices.ContainsFunc(s.Checks, func(c api.ServerCheck) bool { return c.Tls }) { // then port 80 has something else
-			listeners = slices.DeleteFunc(listeners, func(l webserver.Listener) bool { return l.Port == 80 })
-		}
-	}
-
-	for _, l := range listeners {
-		a := attempt{Target: Target{Host: s.Host, Port: l.Port, TLS: l.TLS, Name: name, Path: "/"}, rank: s.rank(l.Port)}
-		if s.Remote && s.hasListener(l.Port) {
-			a.Host = cmp.Or(l.Addr, netip.AddrFrom4([4]byte{127, 0, 0, 1})).String()
-		}
-		if !slices.ContainsFunc(list, func(other attempt) bool { return other.Port == a.Port }) {
-			list = append(list, a)
-		}
-	}
-
-	slices.SortStableFunc(list, func(a, b attempt) int { return cmp.Compare(a.rank, b.rank) })
-	return list
-}
-
-// hasSite reports whether the web server on this machine has a site of some name.
-func (s Server) hasSite(name string) bool {
-	return slices.ContainsFunc(s.Listeners, func(l webserver.Listener) bool { return l.Serves(name) })
-}
-
-// hasListener reports whether the web server on this machine has a port.
-func (s Server) hasListener(port int) bool {
-	return slices.ContainsFunc(s.Listeners, func(l webserver.Listener) bool { return l.Port == port })
-}
-
-// listenersFor returns the web server's listeners that have a name as their own, or else those that take any.
-func (s Server) listenersFor(name string) []webserver.Listener {
-	own, err := netip.ParseAddr(s.Host)
-	likely := s.likelyListeners()
-
-	var named, others []webserver.Listener
-	for _, l := range s.Listeners {
-		i := slices.IndexFunc(likely, func(other webserver.Listener) bool { return other.Port == l.Port })
-		elsewhere := l.Addr.IsValid() && l.Addr != own && (l.Addr.IsLoopback() || (err == nil && !s.Remote))
-		if elsewhere || (l.Raw && i < 0) {
-			continue
-		}
-
-		// nginx needs the parameter ssl in only one of the blocks that share a port.
-		sharesTLS := func(other webserver.Listener) bool { return other.TLS && other.Port == l.Port && other.Addr == l.Addr }
-		l.TLS = slices.ContainsFunc(s.Listeners, sharesTLS) || (l.Raw && likely[i].TLS)
-		if l.Serves(name) {
-			named = append(named, l)
-		} else if l.Any {
-			others = append(others, l)
-		}
-	}
-
-	if named != nil {
-		return named
-	}
-	return others
-}
-
-// likelyListeners returns the ports of the HTTP monitors, and the standard ones unless the monitors point to another protocol.
-func (s Server) likelyListeners() (list []webserver.Listener) {
-	for _, check := range s.Checks {
-		if check.Path != "" {
-			list = append(list, webserver.Listener{Port: check.Port, TLS: check.Tls})
-		}
-	}
-
-	if list != nil || len(s.Checks) == 0 || slices.ContainsFunc(s.Checks, func(c api.ServerCheck) bool { return s.rank(c.Port) == standard }) {
-		list = append(list, webserver.Listener{Port: 443, TLS: true}, webserver.Listener{Port: 80})
-	}
-	return list
-}
-
-// rank returns the rank of a port.
-func (s Server) rank(port int) rank {
-	switch {
-	case port == 443 || port == 80:
-		return standard
-	case slices.ContainsFunc(s.Checks, func(c api.ServerCheck) bool { return c.Port == port }):
-		return monitored
-	}
-	return unprobed
-}
-
-// healthPath returns the path of an HTTP monitor, other than the root, or "".
-func (s Server) healthPath() string {
-	for _, check := range s.Checks {
-		if len(check.Path) > 1 {
-			return check.Path
-		}
-	}
-	return ""
-}
-
-// ProbePath returns the path of the probes that ask for a site by its name, on the port that its clients most likely use.
-// It returns "" if there are none, or if a log cannot tell them from others.
-func (s Server) ProbePath(site api.ServerSite) string {
-	name := cmp.Or(site.Names...)
-	ports := s.candidates(name)
-	if !slices.ContainsFunc(ports, func(a attempt) bool { return s.hasListener(a.Port) }) { // the others are only guesses
-		ports = slices.DeleteFunc(ports, func(a attempt) bool {
-			return !slices.ContainsFunc(s.Checks, func(c api.ServerCheck) bool { return c.Port == a.Port })
-		})
-	}
-
-	qualifies := func(c api.ServerCheck) bool {
-		return c.Host == name && len(ports) > 0 && s.rank(c.Port) <= ports[0].rank
-	}
-	for _, check := range s.Checks {
-		resembles := func(other api.ServerCheck) bool { return other.Path == check.Path && !qualifies(other) }
-		if qualifies(check) && !slices.ContainsFunc(s.Checks, resembles) {
-			return check.Path
-		}
-	}
-	return ""
 }

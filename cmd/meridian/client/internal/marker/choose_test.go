@@ -101,3 +101,34 @@ func TestDefaultSiteDoesNotStandForANamedOne(t *testing.T) {
 		t.Errorf("got %+v, want both names", got)
 	}
 }
+
+func TestClientsSiteIsFound(t *testing.T) {
+	var port int
+	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch host, _, _ := net.SplitHostPort(r.Host); host {
+		case name:
+		case "example.com":
+			http.Redirect(w, r, fmt.Sprintf("http://%s:%d/start", name, port), http.StatusMovedPermanently)
+		case "away.example.com":
+			http.Redirect(w, r, fmt.Sprintf("http://login.example.net:%d/", port), http.StatusFound)
+		default:
+			http.NotFound(w, r)
+		}
+	}))
+	defer web.Close()
+
+	port = web.Listener.Addr().(*net.TCPAddr).Port
+	for service, want := range map[string]string{"example.com": name, "away.example.com": "away.example.com", "www.gtm.example.com": name} {
+		server := serverWith(probes("", port), port, port)
+		server.Host = "127.0.0.1"
+		server.Listeners[1].Names = []string{name}
+		if service != "www.gtm.example.com" {
+			server.Listeners[0].Names = []string{service}
+		}
+
+		server.Sites = []api.ServerSite{{Names: []string{service}}}
+		if got := (Sender{}).Choose(t.Context(), server)[0]; len(got.Targets) != 1 || got.Targets[0].Name != want || got.Targets[0].Path != "/" {
+			t.Errorf("%s: got %+v, want the root of %s", service, got, want)
+		}
+	}
+}

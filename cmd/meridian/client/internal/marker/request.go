@@ -60,8 +60,8 @@ type Sender struct {
 	Observer Observer // may be nil
 }
 
-// Send sends a request on a new connection, and returns the status of its response.
-func (s Sender) Send(ctx context.Context, t Target) (status int, _ error) {
+// Send sends a request on a new connection, and returns the response without its body.
+func (s Sender) Send(ctx context.Context, t Target) (*http.Response, error) {
 	id := newID()
 	transport := t.transport(func(source netip.Addr) {
 		if s.Observer != nil {
@@ -71,14 +71,10 @@ func (s Sender) Send(ctx context.Context, t Target) (status int, _ error) {
 	defer transport.CloseIdleConnections()
 
 	res, err := t.get(ctx, transport, id)
-	if err != nil {
-		return 0, err
-	}
-
-	if s.Observer != nil {
+	if err == nil && s.Observer != nil {
 		s.Observer.Answered(id, res.StatusCode)
 	}
-	return res.StatusCode, nil
+	return res, err
 }
 
 // IsClosed keeps one connection busy, and reports whether the server asks it to close within some time. It sends at least

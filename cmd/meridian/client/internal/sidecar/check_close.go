@@ -100,6 +100,9 @@ func (c Checker) tryClosing(ctx context.Context) (text string, err error) {
 	if err == nil && !closed {
 		_, where := web.Line()
 		err = fmt.Errorf("%s kept a connection to %v open for %v after it was told to close it; is the line in %s, and is that where clients connect?", web.Kind, target, within, where)
+		if web.Kind == webserver.Nginx {
+			err = fmt.Errorf("%w A return outside any location bypasses the limit", err)
+		}
 	}
 	return fmt.Sprintf(", and closed a connection to %v when told to", target), err
 }
@@ -114,9 +117,8 @@ func (c Checker) closingTarget(ctx context.Context) (marker.Target, error) {
 		return marker.Target{}, errors.New("marked requests are switched off, or no service uses the server")
 	}
 
-	server.Sites = server.Sites[:1]
-	choice := marker.Sender{}.Choose(ctx, server)[0]
-	if choice.Err != nil {
+	choice := marker.Sender{}.ChooseFor(ctx, server, server.Sites[0])
+	if choice.Targets == nil {
 		return marker.Target{}, choice.Err
 	}
 	return choice.Targets[0], nil

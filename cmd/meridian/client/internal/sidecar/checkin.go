@@ -107,8 +107,12 @@ func (s *Sidecar) jobs() (list []api.SidecarJob) {
 
 	for _, name := range names {
 		job := api.SidecarJob{Name: name, Problem: s.problems.of(name)}
-		if name == feed.JobClose && time.Since(s.refusedAt) >= offerAgainAfter {
+		switch {
+		case time.Since(s.refusedAt) < offerAgainAfter:
+		case name == feed.JobClose:
 			job.Warning = s.closer.warning()
+		case name == feed.JobLogs:
+			job.Warning = s.verifier.Proof().Problem
 		}
 		list = append(list, job)
 	}

@@ -88,6 +88,8 @@ func (s *Sidecar) leave(ctx context.Context, list []*departure, progress func(st
 		switch {
 		case d.gone:
 			progress(d.name + " is not registered")
+		case !d.drained && d.server == nil:
+			all = errors.Join(all, fmt.Errorf("%s stops while it has clients, because %w: %w", d.name, errNotDrained, d.err))
 		case !d.drained:
 			all = errors.Join(all, fmt.Errorf("%s stays in its pool, because %w: %w", d.name, errNotDrained, d.err))
 		case !d.left:

@@ -92,25 +92,31 @@ func (s *Sidecar) describe(ctx context.Context) (marker.Server, webserver.Survey
 		return marker.Server{}, webserver.Survey{}, explain(err)
 	}
 
-	survey := s.ownWebServer(ctx).Survey(ctx)
+	survey := s.survey(ctx, sites)
 	return marker.Server{ServerSites: sites, Listeners: survey.Listeners, Remote: !isLocal(sites.Host)}, survey, nil
 }
 
-// ownWebServer returns the web server that writes the logs. Without the job close, that is the one on this machine whose
-// configuration has one of them, if there is any.
-func (s *Sidecar) ownWebServer(ctx context.Context) webserver.Server {
+// survey returns the survey of the web server that writes the logs. Without the job close, that is the one on this machine that
+// has one of them, or the port of a monitor.
+func (s *Sidecar) survey(ctx context.Context, sites api.ServerSites) webserver.Survey {
 	if web := s.cfg.Web(); web.Kind != "" {
-		return web
+		return web.Survey(ctx)
 	}
 
 	logs, _ := s.cfg.splitLogs()
+	isFollowed := func(log string) bool { return slices.Contains(logs, log) }
+	isProbed := func(l webserver.Listener) bool {
+		hasPort := slices.ContainsFunc(sites.Checks, func(c api.ServerCheck) bool { return c.Port == l.Port })
+		return hasPort && (l.Addr.String() == sites.Host || (!l.Addr.IsValid() && isLocal(sites.Host)))
+	}
+
 	for _, found := range webserver.Find(ctx) {
-		own := append(found.Survey(ctx).Logs, logfeed.JournalPrefix+found.Unit)
-		if slices.ContainsFunc(own, func(log string) bool { return slices.Contains(logs, log) }) {
-			return found.Server
+		survey := found.Survey(ctx)
+		if slices.ContainsFunc(survey.Logs, isFollowed) || isFollowed(logfeed.JournalPrefix+found.Unit) || slices.ContainsFunc(survey.Listeners, isProbed) {
+			return survey
 		}
 	}
-	return webserver.Server{}
+	return webserver.Survey{}
 }
 
 // isLocal reports whether a host is an address of this machine.

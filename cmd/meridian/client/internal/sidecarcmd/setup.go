@@ -214,8 +214,9 @@ func (s *setup) start(ctx context.Context) (running bool, _ error) {
 		return false, nil
 	}
 
+	// Only a restart shows what the unit allows now. It would interrupt the closing of connections, though.
 	before, _ := s.service().Hello(ctx) // none may be running
-	restart := changed || s.Has(feed.JobRegister) || !s.service().IsCurrent(ctx)
+	restart := changed || s.Has(feed.JobRegister) || !s.Web().IsToldToClose() || !s.service().IsCurrent(ctx)
 	if running, err = startUnit(ctx, restart); running {
 		if restart {
 			s.awaitService(ctx, before)
