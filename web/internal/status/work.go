@@ -166,6 +166,9 @@ func (v *survey) describeControl(f *finding, p *problem) {
 	case c.Drill != "":
 		p.Next = "The drill ends this by itself. To end it now"
 		p.Manual = "/docs/traffic/drills#run-a-drill"
+	case c.Reboot:
+		p.Next = "This ends by itself once the server is back. To end it now"
+		p.Manual = "/docs/traffic/sidecar#reboot-a-server"
 	case down == all:
 		p.Next = "It is down. After the repair"
 	case down > 0:

@@ -152,7 +152,11 @@ func testRollingUpgrade(t *testing.T, old string) {
 		f.install(1, old)
 		f.runDocumented(1, []string{"systemctl restart meridian"})
 	})
+	grantReboots := []string{"token", "create", "servers", "--role", "sidecar", "--scope", "region/*", "--scope", "reboot/*"}
 	if !hasLatestLevel(old) {
+		if out, err := f.RunCLI(0, grantReboots...); err == nil || !strings.Contains(out, "feature level") {
+			t.Errorf("a new scope with an earlier version in the cluster: %v\n%s", err, out)
+		}
 		if out, err := f.RunCLI(0, "cluster", "upgrade", "--yes"); err == nil || !strings.Contains(out, f.Nodes[1].Name) {
 			t.Errorf("an upgrade with an earlier version in the cluster: %v\n%s", err, out)
 		}
@@ -171,6 +175,9 @@ func testRollingUpgrade(t *testing.T, old string) {
 		}
 		return nil
 	})
+	if out, err := f.RunCLI(0, grantReboots...); err != nil {
+		t.Errorf("a new scope after the upgrade: %v\n%s", err, out)
+	}
 	awaitConverged(0)
 	traffic()
 	awaitConverged(0)
