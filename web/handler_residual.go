@@ -87,36 +87,42 @@ func (s *server) PutObservations(c *gin.Context) {
 	}
 
 	s.cfg.Node.Observe(batch)
-	s.writeJSON(c, http.StatusAccepted, api.ObservationsTaken{Observations: len(batch), Pending: s.awaitsProof(batch)})
+	s.writeJSON(c, http.StatusAccepted, api.ObservationsTaken{Observations: len(batch), DrainedFor: s.drainedFor(batch)})
 }
 
-// awaitsProof reports whether a control removes the endpoint of the last heartbeat with a proof, so that a verdict needs one.
-func (s *server) awaitsProof(batch []policy.Observation) bool {
+// drainedFor returns the seconds since a control last began to remove the endpoint of the last heartbeat with a proof, or nil if
+// none does.
+func (s *server) drainedFor(batch []policy.Observation) *float64 {
 	state := s.cfg.Node.State()
 	for _, o := range slices.Backward(batch) {
-		if o.Proof != nil {
-			return isRemoved(state, s.endpointsByHost(state)[o.Endpoint])
+		if o.Proof == nil {
+			continue
 		}
+
+		if c := newestRemoval(state, s.endpointsByHost(state)[o.Endpoint]); c != nil {
+			return new(time.Duration(s.stateClock() - c.Since()).Seconds())
+		}
+		break
 	}
-	return false
+	return nil
 }
 
-// isRemoved reports whether an active control takes one of some endpoints out, or is ramping towards that.
-func isRemoved(state *policy.State, endpoints []string) bool {
+// newestRemoval returns the newest active control that takes one of some endpoints out, or is ramping towards that, or nil.
+func newestRemoval(state *policy.State, endpoints []string) (newest *policy.Control) {
 	for _, c := range state.Controls.Refs {
-		if !c.Active() || !c.Removes() {
+		if !c.Active() || !c.Removes() || (newest != nil && c.Since() <= newest.Since()) {
 			continue
 		}
 
 		for _, id := range endpoints {
 			for pool, e := range state.EndpointsNamed(id) {
 				if c.Selection().Covers(state.Region(e.RegionOr(pool)), pool, e) {
-					return true
+					newest = c
 				}
 			}
 		}
 	}
-	return false
+	return newest
 }
 
 // readObservations strictly parses a JSON or NDJSON body of observations.

@@ -241,7 +241,7 @@ func TestHeartbeatLearnsThatAVerdictIsPending(t *testing.T) {
 	r, _ := newFailoverRig(t)
 	pending := func(endpoint string) bool {
 		body := `{"observations":[{"endpoint":"` + endpoint + `","heartbeat":"1s","proof":{}}]}`
-		return decode[api.ObservationsTaken](r.send("PUT", "/observations", body)).Pending
+		return decode[api.ObservationsTaken](r.send("PUT", "/observations", body)).DrainedFor != nil
 	}
 
 	if pending("192.0.2.11") {

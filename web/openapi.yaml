@@ -7657,7 +7657,7 @@ components:
       required: [observations]
       properties:
         observations: {type: integer, description: The number of observations accepted.}
-        pending: {type: boolean, description: 'The endpoint of the last heartbeat with a `proof` is being taken out, so a verdict waits for that proof.'}
+        drainedFor: {type: number, format: double, x-go-type: '*float64', description: 'The seconds since a control last began to take out the endpoint of the last heartbeat with a `proof`. Absent if none does, so that no verdict needs a proof.'}
       examples: [{"observations": 1}]
     Residual:
       type: object

@@ -6333,11 +6333,11 @@ type Observations struct {
 //
 // Examples: {"observations":1}
 type ObservationsTaken struct {
+	// DrainedFor The seconds since a control last began to take out the endpoint of the last heartbeat with a `proof`. Absent if none does, so that no verdict needs a proof.
+	DrainedFor *float64 `json:"drainedFor,omitempty,omitzero"`
+
 	// Observations The number of observations accepted.
 	Observations int `json:"observations"`
-
-	// Pending The endpoint of the last heartbeat with a `proof` is being taken out, so a verdict waits for that proof.
-	Pending bool `json:"pending,omitempty,omitzero"`
 }
 
 // Owner The tool or team that manages the object or endpoint, so that others leave it alone.

@@ -24,16 +24,16 @@ type Line struct {
 
 // findMark returns the ID of the marked request in a line, or "".
 func findMark(line string) string {
-	_, rest, _ := strings.Cut(line, MarkWord)
-	if len(rest) <= MarkLength || (rest[0] != '=' && rest[0] != '/') {
-		return ""
-	}
+	for _, rest, found := strings.Cut(line, MarkWord); found; _, rest, found = strings.Cut(rest, MarkWord) {
+		if len(rest) <= MarkLength || (rest[0] != '=' && rest[0] != '/') {
+			continue
+		}
 
-	id := rest[1 : 1+MarkLength]
-	if strings.Trim(id, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") != "" {
-		return ""
+		if id := rest[1 : 1+MarkLength]; strings.Trim(id, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") == "" {
+			return id
+		}
 	}
-	return id
+	return ""
 }
 
 // Age returns how long before now the line was written, whatever its time zone is. So it can tell only up to 14 minutes.

@@ -44,6 +44,7 @@ type Shipper struct {
 	ProbeRate  float64      // connections per second from each of them
 
 	backlog [][]policy.Observation // unsent periods, oldest first
+	history tail.Series            // what the periods with a proof show
 
 	mu       sync.Mutex
 	counts   map[group]tally        // requests in the current period
@@ -282,7 +283,9 @@ func (s *Shipper) ClosePeriod(from, to time.Time, read bool) map[string]BadLine 
 		s.recent = nil
 		clear(s.counts)
 	default:
-		s.enqueue(s.observations(from, to), to)
+		period := s.observations(from, to)
+		s.enqueue(period, to)
+		s.addHistory(period)
 		s.addTotal(from, to)
 		clear(s.counts)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
 // request returns a line of nginx for a request at a Unix time.
@@ -146,6 +147,7 @@ func TestMarkedRequestsAreNoTraffic(t *testing.T) {
 		want        int
 	}{
 		{"/?meridian-logmark=ABCDEFGHIJ23", "-", 0},
+		{"/meridian-logmark?meridian-logmark=ABCDEFGHIJ23", "-", 0},
 		{"/", "logmark/ABCDEFGHIJ23", 0},
 		{"/blog/logmark/is-a-fine-tool", "curl", 1},
 	} {
@@ -166,6 +168,22 @@ func TestAgeIgnoresTheTimeZone(t *testing.T) {
 	} {
 		if got, ok := (Line{Text: text}).Age(now); got != want || !ok {
 			t.Errorf("%s: age = %v, %v, want %v", text, got, ok, want)
+		}
+	}
+}
+
+func TestGoneNeedsAQuietPeriodBeforeTheProof(t *testing.T) {
+	const drained = 60 // the last request comes a second before
+	var s Shipper
+	for second := int64(0); second < 80; second++ {
+		for i := 0; second < drained && i < 10; i++ {
+			s.Count("a.log", request(second))
+		}
+
+		s.Proof = &tail.Proof{Until: second - 10}
+		finish(&s, second, second+1, true)
+		if got, want := s.HasGone(time.Unix(drained, 0), time.Unix(second+1, 0)), second-10 >= drained+5; got != want {
+			t.Errorf("at %d s: gone = %v, want %v", second, got, want)
 		}
 	}
 }

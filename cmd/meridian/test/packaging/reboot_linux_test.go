@@ -297,7 +297,8 @@ func journalAboveItsLimit(t *testing.T, base, packages string) {
 	defer staying.Store(false)
 
 	awaitOutput(t, web, "journalctl -u meridian-sidecar", "journald drops lines")
-	s.node.expect("! meridian drain "+serverAddress(0)+" --reason test --require-safe --timeout 70s", "LogRateLimitBurst")
+	s.node.expect("! meridian drain "+serverAddress(0)+" --reason test --require-safe --timeout 70s", "stopped waiting")
+	awaitOutput(t, s.node, "meridian server list", "warning: logs: ", "LogRateLimitBurst")
 
 	// With the limit lifted, the log has all requests, and proves it when they end.
 	web.expect(liftRateLimit, "")

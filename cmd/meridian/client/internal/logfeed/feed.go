@@ -92,7 +92,7 @@ func (f *Feed) Run(ctx context.Context) error {
 
 		to := time.Now().Truncate(time.Second)
 		missing, unread := pollAll(inputs)
-		if !f.Quiet() || (f.Verifier != nil && f.Verifier.Busy()) {
+		if !f.Quiet() || (f.Verifier != nil && f.Verifier.Need() == logproof.Pending) {
 			lastRequest = time.Now()
 		}
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logproof"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -90,9 +91,20 @@ func (f *Feed) put(ctx context.Context, batch []policy.Observation) error {
 
 	taken, _, err := cli.Decode[api.ObservationsTaken](cli.ReadResponse(f.Conn.PutObservations(ctx, body)))
 	if err == nil && (proves || f.isRefused(proofField)) {
-		f.Verifier.SetPending(taken.Pending)
+		f.Verifier.SetNeed(f.Source, f.need(taken.DrainedFor))
 	}
 	return cli.WithoutLineNumbers(err)
+}
+
+// need returns what the verdict on the feed needs, if its server has been drained for some seconds. drainedFor is nil if it is not.
+func (f *Feed) need(drainedFor *float64) logproof.Need {
+	switch now := time.Now(); {
+	case drainedFor == nil:
+		return logproof.NoVerdict
+	case f.HasGone(now.Add(-time.Duration(*drainedFor*float64(time.Second))), now):
+		return logproof.Proved
+	}
+	return logproof.Pending
 }
 
 // renderProof converts a proof to its API form.

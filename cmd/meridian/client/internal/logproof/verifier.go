@@ -22,14 +22,11 @@ const (
 	// phase is how long after the start of each second the marks are sent. The logs are read at its start.
 	phase = 200 * time.Millisecond
 
-	// A drain may last for days, so the marks slow down once the logs have been quiet for longer than any verdict needs.
-	settleAfter  = (tail.MaxSilence + 10) * time.Second
-	slowInterval = 10 * time.Second
-
 	maxSites    = 500
 	maxPerRound = 50 // marks in one second
 
-	// The targets are chosen again now and then, sooner if a site has none, and sooner still if no site has any.
+	// The targets are chosen again now and then, sooner if a site has none, and sooner still if no site has any. That
+	// is all that is sent once the traffic is proved to have gone.
 	chooseInterval = 2 * time.Minute
 	chooseMissing  = 30 * time.Second
 	chooseNone     = 3 * time.Second
@@ -38,6 +35,16 @@ const (
 	maxFailures = 3
 	// waiveAfter is how long nothing must have been answered before the proof is waived. That covers a quick restart.
 	waiveAfter = 3 * time.Second
+)
+
+// A Need says how many marks a verdict needs.
+type Need int
+
+// The needs, the least first.
+const (
+	NoVerdict Need = iota // the server is not drained
+	Proved                // its traffic has gone. More marks would keep up a load that the user's own metrics report.
+	Pending               // one mark a second
 )
 
 // Options are the settings of a [Verifier].
@@ -56,11 +63,12 @@ type Verifier struct {
 	ledger *ledger
 	probes probeLog
 
-	pending     atomic.Bool
-	wake        chan struct{}
-	proof       atomic.Pointer[tail.Proof]
-	lastRequest atomic.Int64 // in Unix seconds: of a client, or the start of the marks
-	failures    atomic.Int32 // the marks in a row that got no response
+	wake     chan struct{}
+	proof    atomic.Pointer[tail.Proof]
+	failures atomic.Int32 // the marks in a row that got no response
+
+	mu    sync.Mutex
+	needs map[string]Need // by source; without those that have none
 
 	// These belong to the goroutine that sends the marks.
 	server      marker.Server
@@ -71,13 +79,12 @@ type Verifier struct {
 	describeErr error
 	chosenAt    time.Time
 	answeredAt  time.Time // when a site last had a target, or the marks began
-	sentAt      time.Time
-	next        int // the target whose turn it is
+	next        int       // the target whose turn it is
 }
 
 // New returns a verifier. It sends nothing yet.
 func New(o Options) *Verifier {
-	v := &Verifier{Options: o, ledger: newLedger(), wake: make(chan struct{}, 1)}
+	v := &Verifier{Options: o, ledger: newLedger(), wake: make(chan struct{}, 1), needs: map[string]Need{}}
 	v.probes.byPath = map[string]probeTrail{}
 	v.proof.Store(&tail.Proof{})
 	return v
@@ -85,36 +92,42 @@ func New(o Options) *Verifier {
 
 // Witness notes a line of a log, and reports whether it is that of a marked request.
 func (v *Verifier) Witness(line shipper.Line, r accesslog.Request) bool {
-	switch {
-	case v.ledger.see(line, r) || line.Mark != "":
-		return true
-	case line.Probe:
+	if line.Probe {
 		v.probes.see(line, r)
-	default:
-		v.lastRequest.Store(time.Now().Unix())
 	}
-	return false
+	return v.ledger.see(line, r) || line.Mark != ""
 }
 
-// SetPending says whether a verdict waits for the proof.
-func (v *Verifier) SetPending(pending bool) {
-	if v.pending.Swap(pending) != pending {
-		select {
-		case v.wake <- struct{}{}:
-		default:
-		}
+// SetNeed says what the verdict on one source needs.
+func (v *Verifier) SetNeed(source string, need Need) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+
+	if need == NoVerdict {
+		delete(v.needs, source)
+		return
 	}
+
+	v.needs[source] = need
+	select {
+	case v.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Need returns the greatest need of any source.
+func (v *Verifier) Need() (need Need) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+
+	for _, one := range v.needs {
+		need = max(need, one)
+	}
+	return need
 }
 
 // Proof returns the current proof. It covers only the lines that were read before the call.
 func (v *Verifier) Proof() tail.Proof { return *v.proof.Load() }
-
-// Busy reports whether a verdict is pending, and may change at any moment.
-func (v *Verifier) Busy() bool {
-	p := v.Proof()
-	settled := p.Problem == "" && (p.Until != 0 || p.Waived) && time.Since(time.Unix(v.lastRequest.Load(), 0)) > settleAfter
-	return v.pending.Load() && !settled
-}
 
 // Run sends marks whenever a verdict is pending, until ctx is done.
 func (v *Verifier) Run(ctx context.Context) {
@@ -123,7 +136,7 @@ func (v *Verifier) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-v.wake:
-			v.verifyWhile(ctx, v.pending.Load)
+			v.verifyWhile(ctx, func() bool { return v.Need() != NoVerdict })
 			v.proof.Store(&tail.Proof{})
 		}
 	}
@@ -139,10 +152,9 @@ func (v *Verifier) verifyWhile(ctx context.Context, goOn func() bool) {
 
 	v.ledger.reset()
 	v.choices, v.describedAt, v.answeredAt = nil, time.Time{}, time.Now()
-	v.lastRequest.Store(time.Now().Unix())
 
 	for ctx.Err() == nil && goOn() {
-		if !v.chooseIfDue(ctx) && (v.Busy() || !v.pending.Load() || time.Since(v.sentAt) >= slowInterval) {
+		if !v.chooseIfDue(ctx) && v.Need() != Proved {
 			v.sendRound(ctx, &requests)
 		}
 
@@ -254,5 +266,4 @@ func (v *Verifier) sendRound(ctx context.Context, requests *sync.WaitGroup) {
 			}
 		})
 	}
-	v.sentAt = time.Now()
 }

@@ -34,8 +34,8 @@ meridian sidecar setup. Each job is optional:
   load      report the rate of requests as the server's load (--load)
   reboot    drain and wait at shutdown, and return after the boot (a token with reboot/POOL)
 
-While the server is drained, the sidecar sends it GET /?meridian-logmark=ID about once a
-second. A quiet log makes the drain safe only if those requests appear in it.
+Until a drained server's traffic has gone, the sidecar sends it GET /?meridian-logmark=ID
+about once a second. A quiet log is trusted only if those requests appear in it.
 
 Each setting comes from its flag, its variable or the file, in that order. The variable of
 --web-server is MERIDIAN_SIDECAR_WEB_SERVER, and lists are separated by commas. The file's
