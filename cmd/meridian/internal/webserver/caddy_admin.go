@@ -30,14 +30,16 @@ func (c caddy) admin(ctx context.Context) (caddyAdmin, error) {
 	// Only Caddy has the values of its variables. Without them, the address is known only if it is the usual one.
 	switch hasVariables := strings.Contains(text, "{$"); {
 	case strings.Contains(setting, "{$") || (err != nil && hasVariables && setting != ""):
-		return caddyAdmin{}, errors.New("the Caddyfile has variables, whose values the sidecar does not know; give it a --close-command that reloads Caddy with them, such as 'systemctl reload caddy'")
+		return caddyAdmin{}, errors.New("the Caddyfile has variables, whose values the sidecar does not know; " +
+			"give it a --close-command that reloads Caddy with them, such as 'systemctl reload caddy'")
 	case err != nil && !hasVariables:
 		return caddyAdmin{}, err
 	}
 
 	config := parseCaddy(data).Admin
 	if config.Disabled {
-		return caddyAdmin{}, errors.New("the Caddyfile has admin off, so Caddy cannot be reloaded; give it a socket instead, as in admin unix//run/caddy/admin.sock")
+		return caddyAdmin{}, errors.New("the Caddyfile has admin off, so Caddy cannot be reloaded; " +
+			"give it a socket instead, as in admin unix//run/caddy/admin.sock")
 	}
 
 	admin := caddyAdmin{network: "tcp", address: strings.TrimPrefix(cmp.Or(config.Listen, "localhost:2019"), "tcp/")}

@@ -20,8 +20,6 @@ const (
 	// checkRounds is how many marks the set-up sends to each target at most.
 	checkRounds = 12
 
-	maxCauses = 2 // that a problem names
-
 	switchAdvice = "To trust the log without proof, run meridian sidecar setup --no-marked-requests"
 )
 
@@ -30,6 +28,18 @@ var RateLimit = webserver.Hazard{
 	Cause:  "journald drops lines above its rate limit",
 	Remedy: "give the unit LogRateLimitIntervalSec=1s and LogRateLimitBurst=1000000",
 }
+
+// The hazards that are named where the configuration shows none.
+var (
+	onlyErrors = webserver.Hazard{
+		Cause:  "the application fails, or the log leaves out successes",
+		Remedy: "name the web server with --web-server, so that the sidecar can tell",
+	}
+	unknownHazard = webserver.Hazard{
+		Cause:  "the log is buffered, filtered or written elsewhere",
+		Remedy: "log each request at once, and name that file with --log",
+	}
+)
 
 var errSwitchedOff = errors.New("marked requests are switched off")
 
@@ -102,25 +112,32 @@ func (v *Verifier) describeProblem(target marker.Target, s standing) string {
 		effect = "get no page, and the log shows no request that does"
 	}
 
-	hazards := slices.Clone(v.survey.Hazards)
-	if slices.ContainsFunc(v.Logs, func(log string) bool { return strings.HasPrefix(log, "journal:") }) {
-		hazards = append(hazards, RateLimit)
-	}
-	if i := slices.IndexFunc(v.survey.Logs, func(log string) bool { return !slices.Contains(v.Logs, log) }); i >= 0 {
-		hazards = append(hazards, webserver.Hazard{Cause: v.survey.Logs[i] + " is not followed", Remedy: "add it with --log"})
-	}
-	if s.onlyErrors && v.survey.Filter == webserver.UnknownStatuses {
-		hazards = append(hazards, webserver.Hazard{Cause: "the application fails, or the log leaves out successes", Remedy: "name the web server with --web-server, so that the sidecar can tell"})
-	}
-	if hazards == nil {
-		hazards = []webserver.Hazard{{Cause: "the log is buffered, filtered or written elsewhere", Remedy: "log each request at once, and name that file with --log"}}
-	}
-
 	text := fmt.Sprintf("the sidecar's marked requests for %v %s.", target, effect)
-	for i, h := range hazards[:min(len(hazards), maxCauses)] {
-		text += fmt.Sprintf(" %s %s; %s.", []string{"The likely cause is that", "Another may be that"}[i], h.Cause, h.Remedy)
+	hazards := v.hazards(s)
+	text += fmt.Sprintf(" The likely cause is that %s; %s.", hazards[0].Cause, hazards[0].Remedy)
+	if len(hazards) > 1 {
+		text += fmt.Sprintf(" Another may be that %s; %s.", hazards[1].Cause, hazards[1].Remedy)
 	}
 	return text + " " + switchAdvice
+}
+
+// hazards returns what may keep marks from the logs, the likeliest first. There is at least one.
+func (v *Verifier) hazards(s standing) []webserver.Hazard {
+	list := slices.Clone(v.survey.Hazards)
+	if slices.ContainsFunc(v.Logs, func(log string) bool { return strings.HasPrefix(log, "journal:") }) {
+		list = append(list, RateLimit)
+	}
+	if i := slices.IndexFunc(v.survey.Logs, func(log string) bool { return !slices.Contains(v.Logs, log) }); i >= 0 {
+		list = append(list, webserver.Hazard{Cause: v.survey.Logs[i] + " is not followed", Remedy: "add it with --log"})
+	}
+	if s.onlyErrors && v.survey.Filter == webserver.UnknownStatuses {
+		list = append(list, onlyErrors)
+	}
+
+	if len(list) == 0 {
+		list = append(list, unknownHazard)
+	}
+	return list
 }
 
 // A Result is what [Verifier.Check] has found.

@@ -99,7 +99,8 @@ func (c Checker) tryClosing(ctx context.Context) (text string, err error) {
 	}
 	if err == nil && !closed {
 		_, where := web.Line()
-		err = fmt.Errorf("%s kept a connection to %v open for %v after it was told to close it; is the line in %s, and is that where clients connect?", web.Kind, target, within, where)
+		err = fmt.Errorf("%s kept a connection to %v open for %v after it was told to close it; is the line in %s, and is that where clients connect?",
+			web.Kind, target, within, where)
 		if web.Kind == webserver.Nginx {
 			err = fmt.Errorf("%w A return outside any location bypasses the limit", err)
 		}
