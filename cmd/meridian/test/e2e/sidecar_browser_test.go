@@ -244,8 +244,12 @@ func (b *browser) check() {
 	console := b.read("console.log")
 	_ = b.process.stop() // that completes the log of its network
 
+	raced := 0
+	if b.protocol == "h2" {
+		raced = min(strings.Count(b.read("net.json"), `"net_error":-2}`)/2, 30) // each is logged twice
+	}
+
 	failures := regexp.MustCompile(`result: failed [^"]*`).FindAllString(console, -1)
-	raced := min(strings.Count(b.read("net.json"), `"net_error":-2}`)/2, 30) // each is logged twice
 	b.t.Logf("%s: %d pages, %d requests lost to Chromium's race", b.protocol, b.pages(), raced)
 	if len(failures) > raced {
 		b.t.Errorf("%s: %d requests failed: %q", b.protocol, len(failures), failures)
