@@ -49,6 +49,11 @@ func TestSidecarChecksByEffect(t *testing.T) {
 			m.expectSetup("in the running sidecar", "close      warning: ", "rejected the reload")
 			m.lab.await(m.host+": warning: close: .*rejected", "server", "list")
 		},
+		"nginx has got another site": func(t *testing.T) {
+			m := start(t, "nginx")
+			m.editConfig("server {", "server { listen "+m.host+":8081; access_log "+m.path("new.log")+"; } server {")
+			m.expectSetup("nginx also writes "+m.path("new.log"), "--log "+m.path("access.log")+" --log "+m.path("new.log"))
+		},
 		"HAProxy is in mode tcp": func(t *testing.T) {
 			m := start(t, "haproxy", "mode http", "mode tcp", "option httplog", "option tcplog")
 			m.expectSetup("logs       ok: ", "has appeared", "close      warning: ", "mode tcp")

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -100,6 +101,7 @@ func (s *setup) run(ctx context.Context) error {
 	}
 
 	s.show(ctx, checker)
+	s.showOtherLogs(ctx)
 	cli.PrintWarnings(s.cmd.OutOrStdout(), warnings)
 	if s.dryRun {
 		return s.preview(ctx, checker)
@@ -166,6 +168,28 @@ func (s *setup) show(ctx context.Context, checker sidecar.Checker) {
 	case problem != "":
 		row(feed.JobReboot, orOff("", problem))
 	}
+}
+
+// showOtherLogs names the web server's logs that the file of settings lacks, such as that of a site that was added later.
+func (s *setup) showOtherLogs(ctx context.Context) {
+	if s.given["log"] || len(s.stored.Logs) == 0 || s.WebServer == "" {
+		return
+	}
+
+	others := s.Web().Survey(ctx).Logs
+	for _, entry := range s.Logs {
+		_, log := sidecar.SplitLog(entry)
+		others = slices.DeleteFunc(others, func(other string) bool { return other == log })
+	}
+	if len(others) == 0 {
+		return
+	}
+
+	var flags strings.Builder
+	for _, log := range slices.Concat(s.Logs, others) {
+		flags.WriteString(" --log " + cli.ShellQuote(log))
+	}
+	s.say("%s also writes %s. If the followed logs lack those requests, run this again with:%s", s.WebServer, strings.Join(others, ", "), &flags)
 }
 
 // orOff returns the description of a job, or if that is empty, how to switch it on.
