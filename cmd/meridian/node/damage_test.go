@@ -24,6 +24,10 @@ func TestOneDamagedFile(t *testing.T) {
 	key := n1.dir.Key()
 	var files []string
 	nodetest.Must(t, filepath.WalkDir(n2.cfg.DataDir, func(path string, d fs.DirEntry, err error) error {
+		if strings.HasSuffix(path, ".new") {
+			return nil // the running node is about to rename it
+		}
+
 		name := strings.TrimPrefix(path, n2.cfg.DataDir+"/")
 		if err == nil && d.Type().IsRegular() && !strings.HasPrefix(name, datadir.JournalDir) && !strings.HasPrefix(name, datadir.HistoryDir) && !strings.HasPrefix(name, "raft/raft.db") && name != "raft/clock" && name != crashloop.File {
 			files = append(files, name)

@@ -130,7 +130,12 @@ pools:
 		if d.IsDir() {
 			return nil
 		}
+
 		content, err := os.ReadFile(path)
+		if os.IsNotExist(err) {
+			return nil // the running agent has renamed it
+		}
+
 		if err != nil || strings.Contains(string(content), "s3cret") || strings.Contains(path, "raft") || strings.Contains(path, "cluster.key") {
 			t.Errorf("the agent has %s (%v)", path, err)
 		}
