@@ -2,6 +2,7 @@ package agent_test
 
 import (
 	"crypto/sha256"
+	"errors"
 	"log/slog"
 	"net"
 	"net/http"
@@ -126,21 +127,27 @@ pools:
 	}
 
 	// Its disk holds no state, cluster key or secret, and it cannot make the calls of nodes.
-	_ = filepath.WalkDir(cfg.DataDir, func(path string, d os.DirEntry, _ error) error {
-		if d.IsDir() {
-			return nil
+	search := func(path string, d os.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
 		}
 
 		content, err := os.ReadFile(path)
-		if os.IsNotExist(err) {
-			return nil // the running agent has renamed it
+		if strings.Contains(string(content), "s3cret") || strings.Contains(path, "raft") || strings.Contains(path, "cluster.key") {
+			t.Errorf("the agent has %s", path)
 		}
+		return err
+	}
 
-		if err != nil || strings.Contains(string(content), "s3cret") || strings.Contains(path, "raft") || strings.Contains(path, "cluster.key") {
-			t.Errorf("the agent has %s (%v)", path, err)
+	// The search starts again if the running agent renames a file.
+	nodetest.Eventually(t, "all of its files are searched", func() bool {
+		err := filepath.WalkDir(cfg.DataDir, search)
+		if err != nil && !errors.Is(err, os.ErrNotExist) {
+			t.Fatal(err)
 		}
-		return nil
+		return err == nil
 	})
+
 	for _, name := range []string{"settle", "status", "evidence", "probe", "raft.propose", "raft.member"} {
 		if _, err := a.TestPort().Call(t.Context(), first.Cluster.Listen, name, []byte("{}")); err == nil || !strings.Contains(err.Error(), "is for nodes") {
 			t.Errorf("an agent's call %q: %v", name, err)
