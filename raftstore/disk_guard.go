@@ -7,7 +7,6 @@ import (
 	"runtime/debug"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -238,14 +237,14 @@ func (g *diskGuard) GetUint64(key []byte) (value uint64, err error) {
 type guardedSnapshots struct {
 	raft.SnapshotStore
 	guard   *diskGuard
-	unsaved *atomic.Bool // set when a snapshot cannot be saved
+	unsaved func(error) // called when a snapshot cannot be saved
 }
 
 // Create implements raft.SnapshotStore.
 func (s guardedSnapshots) Create(v raft.SnapshotVersion, index, term uint64, c raft.Configuration, ci uint64, t raft.Transport) (raft.SnapshotSink, error) {
 	sink, err := s.SnapshotStore.Create(v, index, term, c, ci, t)
 	if err != nil {
-		s.unsaved.Store(true)
+		s.unsaved(err)
 		return nil, err
 	}
 	return guardedSink{sink, s}, nil
@@ -261,7 +260,7 @@ type guardedSink struct {
 func (s guardedSink) Write(b []byte) (int, error) {
 	n, err := s.SnapshotSink.Write(b)
 	if err != nil {
-		s.store.unsaved.Store(true)
+		s.store.unsaved(err)
 	}
 	return n, err
 }
@@ -271,7 +270,7 @@ func (s guardedSink) Close() error {
 	return s.store.guard.do("closing a raft snapshot", nil, func() error {
 		err := s.SnapshotSink.Close()
 		if err != nil {
-			s.store.unsaved.Store(true)
+			s.store.unsaved(err)
 		}
 		return err
 	})

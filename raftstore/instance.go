@@ -50,6 +50,9 @@ func (s *Store) runInstance(ctx context.Context, inst *instance) error {
 		why = ctx.Err()
 	case <-inst.guard.failed:
 		why = inst.guard.poisoned()
+		if !errors.Is(why, errRewound) && !errors.Is(why, ErrDiverged) {
+			s.recordDiskFault(inst, why.Error())
+		}
 	case why = <-reopen:
 		inst.guard.poison(why)
 	}
@@ -88,6 +91,7 @@ func (s *Store) waitClosed(ctx context.Context, inst *instance, closed chan stru
 		case <-ticker.C:
 			if h := inst.guard.describeHang(time.Second); h != "" {
 				s.setProblem(fmt.Sprintf("%v; %s", why, h))
+				s.recordDiskFault(inst, h)
 			}
 		}
 	}

@@ -6,10 +6,12 @@ import (
 )
 
 // Intake describes what a node has received from its leaders. Two values differ if anything arrived between them: an
-// entry, or a part of a large entry or raft snapshot. Heartbeats change nothing.
+// entry, or a part of a large entry or raft snapshot. Heartbeats change nothing, and nor does what a failed
+// disk cannot keep.
 type Intake struct {
-	Committed uint64 // index of the last entry that the node has, and knows to be committed
-	Busy      bool   // it takes no entries for a reason of its own: it restores a raft snapshot, or has a Status.Problem
+	Committed  uint64 // index of the last entry that the node has, and knows to be committed
+	Busy       bool   // it takes no entries although its disk works: it restores a raft snapshot, or has a Status.Problem
+	DiskFailed bool   // it has a Status.DiskFault
 
 	last, applied, bulk uint64
 }
@@ -17,6 +19,10 @@ type Intake struct {
 // Intake returns what this node has received so far. It does not block on Raft or the disk.
 func (s *Store) Intake() Intake {
 	inst, st := s.running.Load(), s.Status()
+	if st.DiskFault != "" { // each reopening of Raft changes the other figures, and the leader sends the same bytes again
+		return Intake{Committed: s.holder.newest().Index, DiskFailed: true}
+	}
+
 	return Intake{
 		Committed: max(st.Commit, st.Applied, s.State().Index),
 		Busy:      inst == nil || st.Problem != "" || inst.fsm.restoring.Load(),

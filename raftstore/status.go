@@ -29,6 +29,9 @@ type Status struct {
 	LastContact time.Duration
 	// Problem is why Raft is not open, or why it does not apply entries, or "".
 	Problem string
+	// DiskFault is how the disk has failed, if it hangs or no entry has been stored since, or "". Unlike Problem, it
+	// lasts while Raft is open between two attempts.
+	DiskFault string
 	// Unsaved reports whether the last raft snapshot could not be saved.
 	Unsaved bool
 	Servers []Server
@@ -44,6 +47,7 @@ func (s *Store) Status() Status {
 	s.mu.Unlock()
 
 	inst := s.running.Load()
+	st.DiskFault = s.describeDiskFault(inst)
 	if inst == nil {
 		st.Applied = s.State().Index
 		return st

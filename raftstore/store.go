@@ -29,6 +29,7 @@ type Store struct {
 	metrics    *metrics
 
 	unsaved       atomic.Bool                // the last raft snapshot could not be written
+	diskFault     atomic.Pointer[diskFault]  // the latest, or nil
 	running       atomic.Pointer[instance]   // nil while Raft is not open
 	leaderTerm    atomic.Pointer[leaderTerm] // nil while this node is not the leader
 	changed       signal                     // fires when running, leaderTerm or the known leader changes
@@ -90,6 +91,8 @@ func (s *Store) Run(ctx context.Context) error {
 		inst, err := s.openInstance(ctx, repair)
 		if err == nil {
 			err = s.runInstance(ctx, inst)
+		} else {
+			s.recordDiskFault(nil, err.Error())
 		}
 
 		if ctx.Err() != nil || errors.Is(err, errLocked) {
@@ -240,7 +243,7 @@ func (s *Store) initInstance(inst *instance, repair bool) error {
 		return fmt.Errorf("opening the raft snapshots in %s: %w", s.cfg.Dir, err)
 	}
 
-	snaps := guardedSnapshots{files, inst.guard, &s.unsaved}
+	snaps := guardedSnapshots{files, inst.guard, s.recordUnsaved}
 	inst.campaign.timeout = s.cfg.ElectionTimeout
 	inst.campaign.candidate = func() bool { return s.running.Load() == inst && inst.raft.State() == raft.Candidate }
 	inst.trans = s.newTransport(inst)

@@ -1,7 +1,6 @@
 package status
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -215,12 +214,19 @@ func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 	switch {
 	case from.Snapshot == nil:
 		add(rankBlind, toneUnknown, c.Node+" does not answer DNS yet, and knows nothing of your services", c.Problem, "Ask another node, and read this node's log")
+	case c.Withholding && c.Problem != "":
+		add(rankBlind, toneUnknown, c.Node+" cannot store changes, so what it knows is out of date",
+			"it withholds its DNS answers while other nodes give newer ones; "+c.Problem, "Ask another node, and check this one's disk")
 	case c.Withholding:
 		add(rankBlind, toneUnknown, c.Node+" receives no changes from the leader, so what it knows is out of date",
 			"it withholds its DNS answers while other nodes give newer ones", "Ask another node, and check that the leader can connect to this one's cluster port")
 	case c.OthersLeader != "":
+		cause, suspect := "it still answers DNS, but misses their changes", "its cluster port"
+		if c.Problem != "" {
+			cause, suspect = c.Problem, "its disk"
+		}
 		add(rankBlind, toneUnknown, c.Node+" has no leader, although other nodes follow "+c.OthersLeader+", so what it knows may be out of date",
-			cmp.Or(c.Problem, "it still answers DNS, but misses their changes"), "Ask another node, and check this one's log and its cluster port")
+			cause, "Ask another node, and check this one's log and "+suspect)
 	case c.Leader == "" && n.votersReached < needed && len(n.lostNodes) > 0:
 		add(rankBlind, toneUnknown, c.Node+" is cut off from the cluster, so what it knows may be out of date",
 			fmt.Sprintf("it cannot reach %s; %s", joinNames(n.lostNodes), frozen), "Ask another node, and check the network and the other nodes")

@@ -84,7 +84,10 @@ func (w *Watcher) ownView(ctx context.Context) (view notify.View) {
 		return view
 	}
 
-	if leader, ok := w.Stranded.Stranded(); ok {
+	diskFailed := w.Members.Intake().DiskFailed
+	if diskFailed {
+		view.Remark = "because its disk is full or has failed"
+	} else if leader, ok := w.Stranded.Stranded(); ok {
 		view.Remark = "although other nodes follow " + leader + ", which cannot reach its cluster port"
 	}
 
@@ -93,6 +96,9 @@ func (w *Watcher) ownView(ctx context.Context) (view notify.View) {
 	case self.Witness:
 		view.Remark = cmp.Or(view.Remark, "and is a witness, which serves no DNS")
 		view.Unanswered = w.unanswered(ctx, snap.State)
+		return view
+	case w.Stranded.Withholding() && diskFailed:
+		view.Remark = "and withholds its answers, because its disk is full or has failed"
 		return view
 	case w.Stranded.Withholding():
 		view.Remark = "and withholds its answers, because the leader of the other nodes cannot reach its cluster port"

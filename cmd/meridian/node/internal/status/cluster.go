@@ -89,7 +89,7 @@ func (svc *Service) raftStatus(s *policy.State) policy.ClusterStatus {
 	c.Role = st.Role
 	c.Term = st.Term
 	c.Commit = st.Commit
-	c.Problem = st.Problem
+	c.Problem = svc.raftProblem()
 	c.StateAge = units.Duration(svc.Freshness.StateAge())
 	if m, ok := s.Members.Get(st.Leader); ok {
 		c.Leader = m.Node

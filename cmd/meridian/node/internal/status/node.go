@@ -27,7 +27,7 @@ func (svc *Service) Ready() error {
 	case svc.Publisher.IsCorrupt():
 		return errors.New("this node's copy of the cluster's data differed from the majority's, so the node is not ready; it will be ready again after it rejoins the cluster and fetches a correct copy")
 	case svc.Stranded.Withholding():
-		return errors.New("this node withholds its DNS answers, because it receives no changes; check that its cluster port accepts connections")
+		return errors.New("this node withholds its DNS answers, because " + svc.Stranded.Reason())
 	case at.Index > 0 && svc.Config.Witness:
 		return nil
 	case at.Index > 0: // even with older answers: all nodes fail to compile together, and a load balancer would drop them all
@@ -99,13 +99,12 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 	store := svc.Members.RaftStore()
 	if store == nil || svc.Members.IsRemoved() {
 		a.RaiseCritical("not-participating", "not participating in the cluster: %s", svc.Members.Problem())
-	} else if st := store.Status(); st.Problem != "" {
-		text := st.Problem
+	} else if text := svc.raftProblem(); text != "" {
 		if remedy, ok := svc.Members.Remedy(); ok {
 			text += "; " + remedy
 		}
 		a.RaiseCritical("not-following", "cannot follow the cluster's changes: %s", text)
-	} else if st.Unsaved {
+	} else if store.Status().Unsaved {
 		a.RaiseWarning("raft-snapshot-unsaved", "cannot save a raft snapshot, so the log keeps growing; check the disk of %s", svc.Config.DataDir)
 	}
 
@@ -172,6 +171,21 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 	return a
 }
 
+// raftProblem returns why this node does not follow the log, or "". Raft is reopened again and again on a failed disk,
+// which is no recovery while the node stays behind.
+func (svc *Service) raftProblem() string {
+	store := svc.Members.RaftStore()
+	if store == nil {
+		return svc.Members.Problem()
+	}
+
+	st := store.Status()
+	if st.Problem == "" && svc.Freshness.Behind() > 0 {
+		return st.DiskFault
+	}
+	return st.Problem
+}
+
 // addBehindAlarm raises an alarm if this node is behind.
 func (svc *Service) addBehindAlarm(a *policy.Alarms) {
 	d := svc.Freshness.Behind()
@@ -186,7 +200,11 @@ func (svc *Service) addBehindAlarm(a *policy.Alarms) {
 		effect = "it withholds its DNS answers while other nodes give newer ones"
 		cause = "it receives no changes; check its link to the leader"
 	}
-	if leader, ok := svc.Stranded.Stranded(); ok && !svc.Members.Intake().Busy {
+
+	intake := svc.Members.Intake()
+	if intake.DiskFailed {
+		cause = "its disk takes no changes; free some space, or repair the disk"
+	} else if leader, ok := svc.Stranded.Stranded(); ok && !intake.Busy {
 		cause = fmt.Sprintf("the leader, %s, does not reach it; check that its cluster port, %s, accepts connections", leader, svc.Config.Cluster.Advertise)
 	}
 

@@ -1,6 +1,6 @@
-// Package stranded keeps a node from serving old answers when it can see that the cluster has moved on without it. Entries
-// arrive only on connections that the leader opens, so that happens if its cluster port is closed to incoming ones. Start
-// with [Guard].
+// Package stranded keeps a node from serving old answers when it can see that the cluster has moved on without it. That
+// happens if its disk fails, or if its cluster port is closed to incoming connections, because entries arrive only on
+// those that the leader opens. Start with [Guard].
 package stranded
 
 import (
@@ -72,6 +72,11 @@ func (v *sighting) isBehind() bool {
 	return slices.ContainsFunc(v.All(), func(a policy.Alarm) bool { return a.Code == "node-behind" })
 }
 
+// cannotWrite reports whether the node says that it cannot store changes, in its journal or in Raft's log.
+func (v *sighting) cannotWrite() bool {
+	return slices.ContainsFunc(v.All(), func(a policy.Alarm) bool { return a.Code == "journal-unwritable" || a.Code == "not-following" })
+}
+
 // isLed reports whether the node has a leader. An earlier release does not say, but is soon behind without one.
 func (v *sighting) isLed() bool {
 	return v.Leader != "" || (v.Able < namesLeader && !v.isBehind())
@@ -92,10 +97,11 @@ func (g *Guard) step(ctx context.Context) {
 	}
 
 	s, intake := g.State(), g.Intake()
-	found := g.survey(s, intake.Committed)
+	found := g.survey(s, intake)
 	overdue := g.isOverdue(intake, found.majorityAhead)
 	resuming := g.Withholding() && time.Since(g.overdueAt) <= resumeWithin
-	g.conclude(found.leader, (overdue || resuming) && g.zones.canSpare(s, g.Peers.Self(), found.answering))
+	allFailed := intake.DiskFailed && !found.diskWorks // the others may stop at any change
+	g.conclude(found.leader, (overdue || resuming) && !allFailed && g.zones.canSpare(s, g.Peers.Self(), found.answering))
 
 	g.statusPoller.Poll(ctx, find.Voters(s, g.Peers.Self()), statusLifetime, g.askStatus)
 	if found.majorityAhead {
@@ -109,15 +115,19 @@ type survey struct {
 	majorityAhead bool            // most voters have a leader, and changes that this node lacks
 	current       []policy.Member // the nodes that are up to date
 	answering     []string        // the labels of those whose DNS answers
+	diskWorks     bool            // one of the current nodes can store changes
 }
 
-// survey compares the other nodes with this one, which has the entries up to committed.
-func (g *Guard) survey(s *policy.State, committed uint64) (found survey) {
+// survey compares the other nodes with this one.
+func (g *Guard) survey(s *policy.State, intake raftstore.Intake) (found survey) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
 	maps.DeleteFunc(g.seen, func(_ string, v sighting) bool { return time.Since(v.replied) > statusLifetime })
 	self, _ := s.Members.Get(g.Peers.Self())
+
+	// An edge, or a node whose disk has failed, follows the votes on health, so only an operator's change counts.
+	followsVotes := self.Edge || intake.DiskFailed
 
 	voters, ahead := 0, 0
 	for _, m := range find.Voters(s, "") {
@@ -131,8 +141,7 @@ func (g *Guard) survey(s *policy.State, committed uint64) (found survey) {
 		}
 
 		found.leader = max(found.leader, v.Leader)
-		// An edge that has missed no operator's change follows the votes, and needs nobody to answer in its place.
-		if m.Voter && v.Applied > committed && (!self.Edge || v.Revision > s.Revision) {
+		if m.Voter && v.Applied > intake.Committed && (!followsVotes || v.Revision > s.Revision) {
 			ahead++
 		}
 		if v.isBehind() || v.Published.Index <= s.Index {
@@ -140,6 +149,7 @@ func (g *Guard) survey(s *policy.State, committed uint64) (found survey) {
 		}
 
 		found.current = append(found.current, m)
+		found.diskWorks = found.diskWorks || !v.cannotWrite()
 		if time.Since(v.answered) <= answerLifetime {
 			found.answering = append(found.answering, m.Node)
 		}
@@ -213,7 +223,7 @@ func (g *Guard) conclude(leader string, withhold bool) {
 	g.withholding = withhold
 	g.Withhold(g.withholding || g.waking || g.confirmed)
 	if withhold {
-		g.Log.Warn("this node withholds its DNS answers, because it receives none of the changes that other nodes serve; check that its cluster port accepts connections")
+		g.Log.Warn("this node withholds its DNS answers, because " + g.Reason())
 	} else {
 		g.Log.Info("this node answers DNS queries again")
 	}
@@ -242,6 +252,14 @@ func (g *Guard) Withholding() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.withholding
+}
+
+// Reason returns why a node that withholds its answers misses changes, and what to do about it.
+func (g *Guard) Reason() string {
+	if g.Intake().DiskFailed {
+		return "its disk takes none of the changes that other nodes serve; free some space, or repair the disk"
+	}
+	return "it receives no changes; check that its cluster port accepts connections"
 }
 
 // Stranded reports whether this node has no leader although other nodes follow one, and returns that leader's label.

@@ -161,3 +161,53 @@ func TestEdgeWithholdsOnlyForAMissedChange(t *testing.T) {
 		})
 	}
 }
+
+func TestFailedDisk(t *testing.T) {
+	unwritable := func(nodes ...string) func(*situation) {
+		return func(s *situation) {
+			for _, node := range nodes {
+				s.others[node].RaiseCritical("journal-unwritable", "no space left on device")
+			}
+		}
+	}
+
+	for name, tc := range map[string]struct {
+		change    func(*situation)
+		withholds bool
+	}{
+		"it has missed a drain":     {func(*situation) {}, true},
+		"another disk is full":      {unwritable("ns2"), true},
+		"all disks are full":        {unwritable("ns2", "ns3"), false},
+		"it has missed verdicts":    {func(s *situation) { s.state.Revision++ }, false},
+		"nobody else answers":       {func(s *situation) { s.silent = []string{"ns2", "ns3"} }, false},
+		"it is the only nameserver": {func(s *situation) { s.setAddress("ns1", "192.0.2.53:53") }, false},
+		"there is no leader":        {func(s *situation) { s.others["ns2"].Leader, s.others["ns3"].Leader = "", "" }, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSituation(t)
+			s.received.DiskFailed = true
+			for _, other := range s.others {
+				other.Revision = s.state.Revision
+			}
+			if s.run(t, 3*graceSteps) {
+				t.Errorf("%s: the node withheld its answers before any change", name)
+			}
+
+			for _, other := range s.others {
+				other.Revision++
+			}
+			tc.change(s)
+			if s.run(t, graceSteps) {
+				t.Errorf("%s: the node withheld its answers within the grace period", name)
+			}
+
+			s.run(t, graceSteps)
+			if s.muted != tc.withholds {
+				t.Errorf("%s: withholds = %v, want %v", name, s.muted, tc.withholds)
+			}
+			if reason := s.Reason(); strings.Contains(reason, "port") || !strings.Contains(reason, "disk") {
+				t.Errorf("%s: Reason() = %q, want it to blame the disk", name, reason)
+			}
+		})
+	}
+}
