@@ -34,7 +34,7 @@ func (p *Prober) buildReport() policy.Report {
 	p.seq++
 	r := policy.Report{Vantage: p.cfg.Vantage, Boot: p.cfg.Boot, Seq: p.seq, Opinions: make([]policy.Opinion, len(p.tasks))}
 	for i, t := range p.tasks {
-		if t.job.isOutdated() {
+		if t.job.isOutdated() || p.hasOldClaim(t) {
 			r.Opinions[i] = health.Track{}.Opinion(t.check)
 			continue
 		}
@@ -47,6 +47,18 @@ func (p *Prober) buildReport() policy.Report {
 		}
 	}
 	return r
+}
+
+// hasOldClaim reports whether a check's last probe found a primary, but so long ago that the process must have been paused.
+// Another server may have been promoted meanwhile. The lock must be held.
+func (p *Prober) hasOldClaim(t *task) bool {
+	m := &t.check.Monitor
+	if t.job.lastPassed == 0 || t.track.Status() != policy.Up || t.track.Against() > 0 || !m.ObservesRoles() {
+		return false
+	}
+
+	limit := time.Duration(2*(m.Interval+m.Timeout) + health.DefaultFreshFor)
+	return t.track.Opinion(t.check).Standing.Role == monitor.RolePrimary && time.Since(p.Base())-t.job.lastPassed > limit
 }
 
 // opinionUpdate is the effect of a sample on one check, to be passed to OnSample.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
@@ -33,20 +34,23 @@ func (d *Duties) DecideVerdicts(ctx context.Context) bool {
 		rule.RecoveredUnderLoad = *found
 	}
 
-	edges := health.Step(s, list.Checks, d.Reports.Opinions(s, list), rule, d.Clock())
+	reports := d.Reports.Opinions(s, list)
+	edges := health.Step(s, list.Checks, reports, rule, d.Clock())
 	if d.Adoptable != nil {
 		edges = withAdopted(edges, d.Adoptable(s, d.Clock()))
 	}
 
-	edges = limitToOneEntry(edges)
-	promotions := d.duePromotions(s, edges)
+	r := round{state: s, list: list, reports: reports, now: d.Clock(), led: time.Since(d.startTime), edges: limitToOneEntry(edges)}
+	r.promotions = d.duePromotions(s, r.edges)
+	r.dropStaleRoles()
+
 	switch {
-	case len(promotions) > 0:
-		d.TryCommit(ctx, change.AdoptPromotions{Promotions: promotions, Edges: edges})
-	case len(edges) > 0:
-		d.TryCommit(ctx, change.RecordVerdicts{Edges: edges})
+	case len(r.promotions) > 0:
+		d.TryCommit(ctx, change.AdoptPromotions{Promotions: r.promotions, Edges: r.edges})
+	case len(r.edges) > 0:
+		d.TryCommit(ctx, change.RecordVerdicts{Edges: r.edges})
 	}
-	return d.detectOutage(ctx, s, list) || len(edges)+len(promotions) > 0
+	return d.detectOutage(ctx, s, list) || len(r.edges)+len(r.promotions) > 0
 }
 
 // maxEntryPromotions limits the promotions in one log entry.
@@ -62,12 +66,7 @@ func (d *Duties) duePromotions(s *policy.State, edges []policy.VerdictChange) (l
 		return nil
 	}
 
-	next := *s
-	next.Verdicts = s.Verdicts.Copy()
-	for _, e := range edges {
-		next.Verdicts.Set(e.Check, e.Verdict)
-	}
-
+	next := withVerdicts(s, edges)
 	list = slices.DeleteFunc(list, func(p policy.Promotion) bool {
 		pool, server, err := find.Endpoint(s, policy.EndpointID(p.Pool, p.Endpoint))
 		if err != nil {
