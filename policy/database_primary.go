@@ -200,11 +200,8 @@ func (p Primary) equal(o Primary) bool {
 // ReplicationStatusOf returns the replication status of an endpoint according to the majority of vantages. It returns nil if no
 // monitor observes the role, or if there is no verdict yet.
 func (s *State) ReplicationStatusOf(pool *Pool, e *Endpoint) *ReplicationStatus {
-	names, _ := pool.MonitorsOf(e).Names()
-	for _, m := range names {
-		if v, ok := s.Verdicts.Get(CheckID(pool, e, m)); ok && v.Standing != nil {
-			return v.Standing
-		}
+	if v := s.RoleVerdict(pool, e); v != nil {
+		return v.Standing
 	}
 	return nil
 }

@@ -153,6 +153,10 @@ type Verdict struct {
 	// DownWhileDrained is true if the check went down while its endpoint was drained, and has not been up since. From
 	// feature.IdleFailures.
 	DownWhileDrained bool `json:"downWhileDrained,omitempty"`
+	// LagKnown is true once the server's lag as a replica has been measured. LaggingSince is the state clock since which
+	// it has then lagged or not replicated, or 0. From feature.ReplicaLag.
+	LagKnown     bool  `json:"lagKnown,omitempty"`
+	LaggingSince int64 `json:"laggingSince,omitempty"`
 	// Relapse is set from when the check fails soon after a recovery until it is stable, or has stayed dead. From
 	// feature.Relapses. It is never modified, only replaced.
 	Relapse *Relapse `json:"relapse,omitempty"`

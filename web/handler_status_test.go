@@ -586,10 +586,31 @@ services: [{name: db.example.com, steer: {pool: vacant, role: primary}}]`)
 func TestStatusWaitsBeforeAdvisingAPromotion(t *testing.T) {
 	now := webtest.Start.Add(time.Hour) // ahead of the server's clock, so that the state's decides
 	for age, want := range map[time.Duration]string{10 * time.Second: "A promotion may be under way", 40 * time.Second: "Bring the primary back"} {
-		r := newDatabaseRig(t, policy.Primary{Endpoint: "a", Lost: now.Add(-age).UnixNano()}, policy.Handover{}, "a")
+		r := newDatabaseRig(t, policy.Primary{Endpoint: "a", Decided: true, Lost: now.Add(-age).UnixNano()}, policy.Handover{}, "a")
 		r.node.Canary.Clock = now.UnixNano()
 		if got := r.status().Problems; !strings.HasPrefix(got[0].Next, want) {
 			t.Errorf("after %v: %+v", age, got)
+		}
+	}
+}
+
+func TestStatusPromisesNoPromotionWithoutAManager(t *testing.T) {
+	now := webtest.Start.Add(time.Hour)
+	r := newDatabaseRig(t, policy.Primary{Endpoint: "a", Lost: now.Add(-10 * time.Second).UnixNano()}, policy.Handover{}, "a")
+	r.node.Canary.Clock = now.UnixNano()
+	r.node.Canary.Verdicts.Set("web-us-east/b@db", policy.Verdict{
+		Check: "web-us-east/b@db", Status: policy.Up, Ramp: 100, LagKnown: true, LaggingSince: now.Add(-time.Hour).UnixNano(),
+		Standing: &policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true},
+	})
+
+	problems := r.status().Problems
+	if p := problems[0]; !strings.Contains(p.Next, "promote a replica") || !strings.Contains(p.Cause, "web-us-east/b lagged before the primary failed") {
+		t.Errorf("got %+v, want the advice to promote, with the replica's lag", p)
+	}
+
+	for _, p := range problems {
+		if strings.Contains(p.Next, "under way") || strings.Contains(p.Next, "by themselves") {
+			t.Errorf("%s: the advice is %q, but writers need a person", p.Summary, p.Next)
 		}
 	}
 }

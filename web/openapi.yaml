@@ -9006,6 +9006,8 @@ components:
         passedIPv6: {type: boolean, description: The same for IPv6.}
         rampsInPool: {type: boolean, description: 'The rest of its pool had its clients until it recovered, so its ramp sends none to another pool.'}
         downWhileDrained: {type: boolean, description: 'It went down while the endpoint was drained, so it does not count towards `downWhen` until it has been up again.'}
+        lagKnown: {type: boolean, description: 'The server''s lag as a replica has been measured.'}
+        laggingSince: {type: integer, format: int64, description: 'Since when the replica has lagged or not replicated, in nanoseconds by the cluster''s clock. Absent if its lag was never known.'}
         relapse: {$ref: '#/components/schemas/Relapse'}
         rivals: {type: array, description: Other endpoints in the pool that also pass the exclusive monitor., items: {type: string}}
       examples: [{"check": "web-us-east/a@web", "status": "down", "since": 1767323045000000000, "revision": 1, "ramp": 100, "ballots": [{"vantage": "ns1", "status": "down", "error": "connection refused"}]}]

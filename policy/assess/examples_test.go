@@ -92,6 +92,7 @@ var examples = []example{
 		d.state.Drills.Set("d1", policy.Drill{ID: "d1", Plan: plan, Real: true, Phase: policy.DrillPaused, Steps: []policy.DrillStepRun{{Paused: true}}})
 	}},
 	{RoleAssumed, "pool/us", func(d *deployment) { d.state.Primaries.Set("us", policy.Primary{Endpoint: "a", Assumed: true}) }},
+	{NoStandby, "pool/us", func(d *deployment) { d.setReplicas(lagging(time.Minute)) }},
 	{AddressDown, "endpoint/eu/a", func(d *deployment) { d.setVerdicts(policy.Down, d.addAddress()) }},
 	{AddressUnverified, "endpoint/eu/a", func(d *deployment) { d.frozen = map[string]bool{d.addAddress(): true} }},
 	{PrivateAddress, "endpoint/eu/a", func(d *deployment) {

@@ -64,6 +64,9 @@ const (
 	// RoleAssumed means that a MySQL or MariaDB server passes as a primary although it may be a replica, because the probe
 	// may not read its replication status.
 	RoleAssumed Code = "role-assumed"
+	// NoStandby means that every replica of a working primary has lagged or stopped replicating for a minute, so a
+	// failover would lose writes. Drained replicas do not count, nor do those whose lag was never known.
+	NoStandby Code = "no-standby"
 
 	// SidecarSilent means that the sidecar of a server that is up and has clients no longer reports.
 	SidecarSilent Code = "sidecar-silent"
@@ -306,6 +309,16 @@ var kinds = []Kind{
 		Manual:     "/docs/traffic/databases#mysql",
 		afterDrain: "its writers go to %s, where a replica may pass as the primary (see meridian status)",
 		findPlaces: findAssumedPrimaries,
+	},
+	{
+		Code: NoStandby, Severity: policy.SeverityWarning, State: StateUp,
+		NoticeKey: "standby", Delay: 5 * time.Second,
+		Singular: "has no replica that can take over", Plural: "have no replica that can take over",
+		Cause:     "their replicas lag, or have stopped replicating",
+		Next:      "Repair the replication; until then, a promotion loses writes. To see the lag",
+		Command:   "meridian get health",
+		Manual:    "/docs/traffic/databases#a-replica-that-cannot-take-over",
+		findRisks: findLaggingStandbys,
 	},
 	{
 		Code: SidecarSilent, Severity: policy.SeverityWarning, State: StateUp,

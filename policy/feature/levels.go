@@ -134,7 +134,10 @@ const (
 	Undos = 17 // an audit entry says which revision its change undid
 
 	Reboots = 18 // a sidecar's token can have the scope reboot/POOL, and drain its server for a reboot
+
+	// Level 19 has a name for each of its subjects.
+	ReplicaLag = 19 // verdicts record whether a replica's lag has been known, and since when it lags
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
-const Latest = Reboots
+const Latest = ReplicaLag

@@ -46,6 +46,7 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 	judgesRates := s.Feature >= feature.FailureRates && rule.Reachable && !island
 	judgesReach := s.Feature >= feature.Responsive && rule.Reachable && !island
 	judgesRelapses := s.Feature >= feature.Relapses && rule.Reachable && !island
+	judgesLag := s.Feature >= feature.ReplicaLag && rule.Reachable && !island
 	spreads := planSpreads(s, checks, rule.Chases, now)
 	inNeed := neighbourhoodsInNeed(s, checks)
 
@@ -81,6 +82,8 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 			v.Relapse = judgeRelapse(&prev, &v, &checks[at], now)
 		}
 
+		lagChanged := judgesLag && box.judgeLag(&v, at, now)
+
 		if v.Status != policy.Down {
 			v.Reach, v.ReachFellAt = policy.Unreachable, 0
 		} else if judgesReach {
@@ -94,7 +97,7 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 		case changed:
 			edges = append(edges, box.edge(at, prev, v))
 			found[v.Status]++
-		case v.Failures != prev.Failures || v.Reach != prev.Reach || v.Relapse != prev.Relapse:
+		case v.Failures != prev.Failures || v.Reach != prev.Reach || v.Relapse != prev.Relapse || lagChanged:
 			edges = append(edges, policy.VerdictChange{Verdict: v, Was: prev.Status})
 			found[v.Status]++
 		}

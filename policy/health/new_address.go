@@ -37,8 +37,8 @@ func nameHosts(s *policy.State, checks []policy.Check, edges []policy.VerdictCha
 	}
 }
 
-// withoutHistory returns the verdict from which the first one on a new host starts. The flap penalty was the old
-// host's, but a wait for an operator stays. Any other verdict is returned unchanged.
+// withoutHistory returns the verdict from which the first one on a new host starts. The flap penalty and the lag
+// were the old host's, but a wait for an operator stays. Any other verdict is returned unchanged.
 func withoutHistory(v policy.Verdict) policy.Verdict {
 	if v.NewHost == "" {
 		return v
@@ -46,5 +46,6 @@ func withoutHistory(v policy.Verdict) policy.Verdict {
 
 	v.NewHost, v.Provisional = "", false
 	v.Penalty, v.PenaltyAt = 0, 0
+	v.LagKnown, v.LaggingSince = false, 0
 	return v
 }

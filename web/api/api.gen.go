@@ -10873,6 +10873,12 @@ type Verdict struct {
 	// Examples: {"began":1767323045000000000,"pool":true,"ramp":0,"rate":48,"since":1767323045000000000,"state":"unreliable","wait":"1m0s"}
 	Failures FailureVerdict `json:"failures,omitempty,omitzero"`
 
+	// LagKnown The server's lag as a replica has been measured.
+	LagKnown bool `json:"lagKnown,omitempty,omitzero"`
+
+	// LaggingSince Since when the replica has lagged or not replicated, in nanoseconds by the cluster's clock. Absent if its lag was never known.
+	LaggingSince int64 `json:"laggingSince,omitempty,omitzero"`
+
 	// PassedIPv4 One of the endpoint's IPv4 addresses has passed this check. Only where each address is probed.
 	PassedIPv4 bool `json:"passedIPv4,omitempty,omitzero"`
 
@@ -10968,6 +10974,12 @@ type VerdictEdge struct {
 
 	// Index The Raft index of the change.
 	Index uint64 `json:"index"`
+
+	// LagKnown The server's lag as a replica has been measured.
+	LagKnown bool `json:"lagKnown,omitempty,omitzero"`
+
+	// LaggingSince Since when the replica has lagged or not replicated, in nanoseconds by the cluster's clock. Absent if its lag was never known.
+	LaggingSince int64 `json:"laggingSince,omitempty,omitzero"`
 
 	// PassedIPv4 One of the endpoint's IPv4 addresses has passed this check. Only where each address is probed.
 	PassedIPv4 bool `json:"passedIPv4,omitempty,omitzero"`

@@ -48,7 +48,7 @@ func addPlans(problems []problem, s *policy.State) {
 		}
 		if plan, text := plans.For(target, p.Services); !named[plan] {
 			named[plan] = true
-			p.Plan, p.PlanText = plan, text
+			p.Plan, p.PlanText = plan, plans.WithEarlierLag(plan, text, p.Cause)
 		}
 	}
 }

@@ -113,11 +113,15 @@ func (v *survey) describeVacancy(pool string, primary *policy.Primary, writers n
 	p.Tone = toneDown
 	p.Summary = "Pool " + pool + " has no primary"
 
-	p.Next = assess.NoPrimary.Kind().Next
-	if primary.MultiPrimary {
+	switch k := assess.NoPrimary.Kind(); {
+	case primary.MultiPrimary:
 		p.Next = "Bring members back until the Galera cluster has a quorum. To follow it"
-	} else if v.now.UnixNano()-primary.Lost < int64(assess.NoPrimary.Kind().Delay) {
+	case v.now.UnixNano()-primary.Lost >= int64(k.Delay):
+		p.Next = k.Next
+	case v.isManaged(pool):
 		p.Next = awaitPromotion
+	default:
+		p.Next = "Unless the database fails over by itself, bring the primary back, or make sure that it is stopped and promote a replica. To follow it"
 	}
 
 	switch sent := v.assessment.Writers(pool); {
@@ -129,11 +133,31 @@ func (v *survey) describeVacancy(pool string, primary *policy.Primary, writers n
 		p.Cause = sent.String()
 	}
 
+	p.Cause += v.earlierLag(pool)
 	if writers.count > 0 {
 		p.rank = rankNoPrimary
 		p.Services, p.ServiceCount = writers.first, writers.count
 	}
 	return p
+}
+
+// isManaged reports whether anything but a person is known to promote the servers of a pool: a cluster manager that
+// named its last primary, or a switchover.
+func (v *survey) isManaged(pool string) bool {
+	primary, _ := v.snap.State.Primaries.Get(pool)
+	handover, _ := v.snap.State.Handovers.Get(pool)
+	return primary.Decided || handover.To != ""
+}
+
+// earlierLag returns further clauses that say whether the replicas of the first few pools lagged before their primaries
+// were lost.
+func (v *survey) earlierLag(pools ...string) (text string) {
+	for _, pool := range pools[:min(len(pools), maxJoined)] {
+		if lag := v.snap.State.DescribeEarlierLag(pool, v.snap.Primary(pool)); lag != "" {
+			text += "; " + lag
+		}
+	}
+	return text
 }
 
 // describeHandover describes a drained primary that no other server has replaced.
@@ -162,13 +186,18 @@ func (v *survey) disputedPools() (list []string) {
 	return list
 }
 
-// rejoinAdvice says how to bring back the endpoints of a finding if one of their pools has its primary elsewhere, and
-// otherwise returns "".
+// rejoinAdvice says how to bring back the endpoints of a finding if one of them is a lost primary, or one of their pools has
+// its primary elsewhere. Otherwise it returns "".
 func (v *survey) rejoinAdvice(f *finding) string {
 	for _, pool := range slices.Sorted(maps.Keys(f.Pools)) {
-		switch primary := v.snap.Primary(pool); {
-		case primary.Endpoint == "" || primary.Lost != 0 || f.Members[policy.EndpointID(pool, primary.Endpoint)] != nil:
-		case primary.MultiPrimary:
+		primary := v.snap.Primary(pool)
+		hasPrimary := f.Members[policy.EndpointID(pool, primary.Endpoint)] != nil
+
+		switch {
+		case primary.Endpoint == "", primary.MultiPrimary:
+		case primary.Lost != 0 && hasPrimary:
+			return "Repair it. Writers have no server until the primary of pool " + pool + " is back, or another takes its place. To see the probes"
+		case primary.Lost != 0, hasPrimary:
 		case primary.Assumed:
 			return "Repair it, and check the roles yourself: " + primary.Describe() + ". To see the probes"
 		case len(f.Members) == 1:

@@ -43,6 +43,7 @@ func (v *survey) serviceProblems() (list []problem) {
 				p.Cause = "pool " + o.Detail.Pool + " has no primary"
 				p.Since = clockTime(o.Since)
 			}
+			p.Cause += v.earlierLag(slices.Sorted(maps.Keys(v.stranded))...)
 		case o.Code == assess.NoAnswer && len(v.refusingPools(names.first)) > 0:
 			p.Cause = "this node cannot confirm the primary of " + joinNames(v.refusingPools(names.first)) +
 				", so writers get SERVFAIL, because of unconfirmed: refuse"

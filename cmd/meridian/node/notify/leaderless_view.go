@@ -114,7 +114,7 @@ func (o *localOutage) addPlaces(f facts) {
 
 // addWriters adds the database pools whose writers cannot write, or have followed a promotion.
 func (o *localOutage) addWriters(snap *snapshot.Snapshot, a *assess.Assessment) {
-	var dead, contested, refused, moved []string
+	var dead, lags, contested, refused, moved []string
 	for _, p := range snap.Pools() {
 		agreed, known := snap.State.Primaries.Get(p.Name)
 		if !known {
@@ -132,6 +132,9 @@ func (o *localOutage) addWriters(snap *snapshot.Snapshot, a *assess.Assessment) 
 			moved = append(moved, name)
 		case primary.Lost != 0 && slices.Contains(a.Writers(p.Name).Servers, primary.Endpoint):
 			dead = append(dead, name)
+			if lag := snap.State.DescribeEarlierLag(p.Name, primary); lag != "" {
+				lags = append(lags, lag)
+			}
 		}
 	}
 
@@ -140,6 +143,7 @@ func (o *localOutage) addWriters(snap *snapshot.Snapshot, a *assess.Assessment) 
 		o.text += "; this may be only a cut link, so make sure that the primary is off before you promote a replica"
 	}
 
+	o.text += listSentence("Replication", lags)
 	o.text += listSentence("The primary is disputed", contested)
 	o.text += listSentence("Writers get SERVFAIL, because of unconfirmed: refuse", refused)
 	o.text += listSentence("Writers have followed a promotion", moved)

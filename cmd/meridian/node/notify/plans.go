@@ -54,7 +54,7 @@ func describePlan(plans *drill.Suggester, v notification.Notice) string {
 	if plan == "" {
 		return ""
 	}
-	return text + ". To run it: meridian failover start " + plan + " --reason outage"
+	return plans.WithEarlierLag(plan, text, v.Text) + ". To run it: meridian failover start " + plan + " --reason outage"
 }
 
 // regionsOf returns the regions that some services use.

@@ -27,8 +27,12 @@ func addPrimaries(a *assess.Assessment, s *policy.State, services map[string][]s
 
 		now := fmt.Sprintf("pool %s: %s", name, primary.Describe())
 		if primary.Endpoint != "" || primary.Before != "" { // else it never had one
-			add("primary", primary.Lost != 0 && !assess.InSwitchover(s, name), max(primary.Lost, primary.Since), notification.Critical,
-				fmt.Sprintf("pool %s: there is no primary; %s", name, writers), now)
+			vacant := fmt.Sprintf("pool %s: there is no primary; %s", name, writers)
+			if lag := s.DescribeEarlierLag(name, primary); lag != "" {
+				vacant += "; " + lag
+			}
+
+			add("primary", primary.Lost != 0 && !assess.InSwitchover(s, name), max(primary.Lost, primary.Since), notification.Critical, vacant, now)
 			conds.awaitElection(s, name, primary)
 		}
 

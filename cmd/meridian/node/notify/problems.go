@@ -37,6 +37,7 @@ type Problems struct {
 	Spare   policy.FailureTolerance  // of the members that are left
 
 	Unreported []string // from [assess.Assessment.Unheard]
+	NoStandby  []string // the keys of open problems for whose pools [assess.Assessment.LacksStandby] holds
 
 	// Deprecated: Use Findings.
 	Overloads []assess.Finding
@@ -246,6 +247,9 @@ func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 		}
 		if k, _ := findingKind(w.Notice); slices.Contains(lapses, k.Code) {
 			unknown = slices.Contains(p.Unreported, strings.TrimPrefix(key, k.NoticeKey+"/"))
+		}
+		if w.What == string(assess.NoStandby) { // the failure of the primary does not mend its replicas
+			unknown = slices.Contains(p.NoStandby, key)
 		}
 		if node, ok := strings.CutPrefix(key, memberKey); ok {
 			unknown = slices.Contains(p.Unheard, node)

@@ -34,6 +34,9 @@ func describeWriters(s *policy.State, pool string, w steer.Writers) string {
 	advice := "restore its connection to the other nodes"
 	if w.Lost != 0 {
 		advice += ", or make sure that this server is off and promote one replica"
+		if lag := s.DescribeEarlierLag(pool, policy.Primary{Endpoint: cmp.Or(w.Primary, known.Endpoint), Lost: w.Lost}); lag != "" {
+			advice += "; " + lag
+		}
 	}
 
 	return fmt.Sprintf(silent+"it still treats %s as the primary, although that may have been deposed; %s",
