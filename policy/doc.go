@@ -48,7 +48,7 @@
 //   - Zones: dnszone holds them, zonefile parses and validates them, and edition makes their versions for secondaries.
 //   - Keys: zonesign, dnskey, keyfile and rollover for DNSSEC; tsigkey for TSIG; acmecert for TLS certificates.
 //   - Text for people: message has what change may store, and apierr the refusals. wording describes activity, and
-//     notification defines events and their receivers.
+//     notification defines events and their receivers. alarm declares the alarms of nodes and of the cluster.
 //   - Memory: budget shares it among requests and transfers, and prefetch gives hints to the processor's cache.
 //     internal/caches holds the process-wide caches.
 package policy

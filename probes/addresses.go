@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 )
 
 // An addressGroup links the task of an endpoint's check to those of its addresses. Only the addresses are probed. The
@@ -137,7 +138,7 @@ func (p *Prober) isLossyAddress(t *task) bool {
 }
 
 // lacksRoute reports whether the job's last probe found that this node does not have the target's family.
-func (j *job) lacksRoute() bool { return j.defect != nil && j.defect.code == codeNoRoute }
+func (j *job) lacksRoute() bool { return j.defect != nil && j.defect.kind == alarm.ProbesNoRoute }
 
 // isAddress reports whether the task is that of one of an endpoint's addresses.
 func (t *task) isAddress() bool { return t.check.Address.IsValid() }

@@ -10,33 +10,23 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/probes/internal/route"
 )
 
 // A defect is a fault of this node that keeps it from probing a target as configured.
 type defect struct {
-	code string // of its alarm
+	kind *alarm.Kind
 	text string // the fault and its remedy
 }
 
 func (d *defect) Error() string { return d.text }
 
-const (
-	codeNoRoute    = "probes-no-route"
-	codeNoResolver = "probes-no-resolver"
-)
-
-// The codes of defects that the node works around.
-const (
-	codeOtherAddress   = "probes-other-address"
-	codeExpiredAddress = "probes-expired-address"
-)
-
 var (
-	errNoBundle = &defect{"probes-no-ca-bundle", "this node has no CA certificates; install the package ca-certificates, or set ca in the monitor"}
-	errNoFiles  = &defect{"probes-no-files", "this node has too many open files; raise its limit"}
-	errNoPorts  = &defect{"probes-no-ports", "this node has no free port or no source address for the target; check its addresses and its range of local ports"}
-	errNoMemory = &defect{"probes-no-buffers", "this node's kernel has no memory for the connection; check its free memory and the size of its neighbour table"}
+	errNoBundle = &defect{alarm.ProbesNoCABundle, "this node has no CA certificates; install the package ca-certificates, or set ca in the monitor"}
+	errNoFiles  = &defect{alarm.ProbesNoFiles, "this node has too many open files; raise its limit"}
+	errNoPorts  = &defect{alarm.ProbesNoPorts, "this node has no free port or no source address for the target; check its addresses and its range of local ports"}
+	errNoMemory = &defect{alarm.ProbesNoBuffers, "this node's kernel has no memory for the connection; check its free memory and the size of its neighbour table"}
 )
 
 // Lookups makes the name lookups of one probe. Looking a name up again gives the same result at once.
@@ -73,7 +63,7 @@ func (t *Target) useRoutableAddress() {
 	}
 	if first, err := netip.ParseAddr(t.Check.Host); err == nil && route.LacksFamily(first) {
 		t.Check.Host = t.Check.OtherHost
-		t.Trace.defect = &defect{codeOtherAddress, "this node has no " + familyOf(first) + " route"}
+		t.Trace.defect = &defect{alarm.ProbesOtherAddress, "this node has no " + familyOf(first) + " route"}
 	}
 }
 
@@ -100,7 +90,7 @@ func limitOtherHosts(checks []policy.Check, keys []uint64) {
 // noRoute returns the defect of a node that lacks the family of addr.
 func noRoute(addr netip.Addr) *defect {
 	text := fmt.Sprintf("this node has no %s route; give it one, or probe an address of the other family", familyOf(addr))
-	return &defect{codeNoRoute, text}
+	return &defect{alarm.ProbesNoRoute, text}
 }
 
 func familyOf(addr netip.Addr) string {
@@ -123,13 +113,13 @@ func (t *Target) attribute(err error) error {
 	d := asDefect(err)
 	switch {
 	case err == nil && expired:
-		t.Trace.defect = &defect{codeExpiredAddress, unanswered.Error()}
+		t.Trace.defect = &defect{alarm.ProbesExpiredAddress, unanswered.Error()}
 	case err == nil, d != nil, errors.As(err, &refused):
 	case expired:
 		t.Trace.expired = true
-		d = &defect{codeNoResolver, unanswered.Error() + ", and its last known address fails; check this node's resolvers"}
+		d = &defect{alarm.ProbesNoResolver, unanswered.Error() + ", and its last known address fails; check this node's resolvers"}
 	case unanswered != nil && t.Trace.lookupFailed:
-		d = &defect{codeNoResolver, unanswered.Error() + "; check this node's resolvers"}
+		d = &defect{alarm.ProbesNoResolver, unanswered.Error() + "; check this node's resolvers"}
 	case t.Trace.unroutable.IsValid():
 		d = noRoute(t.Trace.unroutable)
 	}
@@ -160,7 +150,7 @@ func asDefect(err error) (d *defect) {
 func (p *Prober) AddAlarms(a *policy.Alarms) {
 	if p.cfg.SilentResolvers != nil {
 		for _, server := range p.cfg.SilentResolvers() {
-			a.RaiseWarning("resolver-silent", "the resolver %s does not answer the lookups of probes; repair it, or list others in probing.resolvers", server)
+			alarm.ResolverSilent.Raise(a, "the resolver %s does not answer the lookups of probes; repair it, or list others in probing.resolvers", server)
 		}
 	}
 
@@ -170,35 +160,35 @@ func (p *Prober) AddAlarms(a *policy.Alarms) {
 	p.load.addAlarm(a, p.cfg.Concurrency)
 
 	var examples []*task
-	endpoints := map[string]map[string]bool{}
+	endpoints := map[*alarm.Kind]map[string]bool{}
 	for _, t := range p.tasks {
 		d := t.job.defect
 		if d == nil || t.isAddress() {
 			continue
 		}
-		if endpoints[d.code] == nil {
-			endpoints[d.code] = map[string]bool{}
+		if endpoints[d.kind] == nil {
+			endpoints[d.kind] = map[string]bool{}
 			examples = append(examples, t)
 		}
-		endpoints[d.code][t.check.Endpoint] = true
+		endpoints[d.kind][t.check.Endpoint] = true
 	}
 
 	for _, t := range examples {
 		d := t.job.defect
 		which := policy.EndpointPath(t.check.Endpoint)
-		if n := len(endpoints[d.code]); n > 1 {
+		if n := len(endpoints[d.kind]); n > 1 {
 			which = fmt.Sprintf("%d endpoints, such as %s", n, which)
 		}
 
-		switch d.code {
-		case codeOtherAddress:
-			a.RaiseNote(d.code, "%s, so it probes the other address of %s", d.text, which)
-		case codeExpiredAddress:
-			a.RaiseWarning(d.code, "probes the last known address of %s, where a failure counts only if another vantage fails at that address too: %s; check this node's resolvers", which, d.text)
-		case codeNoResolver:
-			a.RaiseWarning(d.code, "cannot probe %s, and casts no vote there unless another vantage fails at the same address: %s", which, d.text)
+		switch d.kind {
+		case alarm.ProbesOtherAddress:
+			d.kind.Raise(a, "%s, so it probes the other address of %s", d.text, which)
+		case alarm.ProbesExpiredAddress:
+			d.kind.Raise(a, "probes the last known address of %s, where a failure counts only if another vantage fails at that address too: %s; check this node's resolvers", which, d.text)
+		case alarm.ProbesNoResolver:
+			d.kind.Raise(a, "cannot probe %s, and casts no vote there unless another vantage fails at the same address: %s", which, d.text)
 		default:
-			a.RaiseWarning(d.code, "cannot probe %s, and casts no vote there: %s", which, d.text)
+			d.kind.Raise(a, "cannot probe %s, and casts no vote there: %s", which, d.text)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -142,7 +143,7 @@ func (r *References) AddNotes(a *policy.Alarms) {
 
 	for _, t := range r.targets[:len(r.cfg.Targets)] {
 		if t.failures >= goneAfter {
-			a.RaiseNote("reference-unreachable", "the reference target tcp://%s is unreachable; if it has gone away, replace it in probing.reference", t.address)
+			alarm.ReferenceUnreachable.Raise(a, "the reference target tcp://%s is unreachable; if it has gone away, replace it in probing.reference", t.address)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -48,10 +49,10 @@ func (m *loadMeter) addAlarm(a *policy.Alarms, slots int) {
 	switch {
 	case min(m.last.factor(), m.before.factor()) < overloadedStretch:
 	case m.last.shortOfCPU:
-		a.RaiseWarning("probes-overloaded", "overloaded: it is short of CPU, "+effect+
+		alarm.ProbesOverloaded.Raise(a, "overloaded: it is short of CPU, "+effect+
 			`; give it more CPU, lengthen the monitors' "interval", or add agents and set "vantages"`, m.stretch())
 	default:
-		a.RaiseWarning("probes-waiting", "it can wait for only %d probes at once, "+effect+
+		alarm.ProbesWaiting.Raise(a, "it can wait for only %d probes at once, "+effect+
 			`; raise its limit on open files, or shorten the monitors' "timeout"`, slots, m.stretch())
 	}
 }

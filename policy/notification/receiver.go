@@ -110,8 +110,9 @@ type Route struct {
 //   - control, info: A drain starts, is lifted or expires.
 //   - safety, warning: A change is rejected as unsafe.
 //   - member, critical: A node or agent is silent for 10 s, or is removed.
-//   - member, critical: `meridian cluster check` has another critical alarm. All nodes and zones share the key
-//     `alarm/CODE`.
+//   - member, critical: `meridian cluster check` has another critical [alarm](/docs/reference/alarms). All nodes and
+//     zones share the key `alarm/CODE`.
+//   - member, warning: Edges are lost, or give wrong answers. The key is `alarm/CODE` too.
 //   - member, info: A member joins.
 //   - leader, critical: A node has had [no leader](/docs/operate/notifications#without-a-leader) for `cluster.grace`.
 //   - leader, warning: The leader changes.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/health"
-	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -85,7 +85,7 @@ func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
 	}
 
 	faults := slices.DeleteFunc(slices.Clone(c.All()), func(a policy.Alarm) bool {
-		return a.Severity == policy.SeverityNote || a.Code == message.ReferencesMissing
+		return a.Severity == policy.SeverityNote || alarm.ReferencesMissing.Is(a)
 	})
 	if len(faults) > 0 {
 		s.Summary += ", " + count(len(faults), "alarm")
@@ -102,7 +102,7 @@ func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
 
 // clusterProblems returns the lines about the cluster itself.
 func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
-	if slices.ContainsFunc(c.All(), func(a policy.Alarm) bool { return a.Code == "node-removed" }) {
+	if alarm.NodeRemoved.In(c.All()) {
 		return []problem{{rank: rankBlind, StatusProblem: api.StatusProblem{
 			Kind: "cluster", Tone: toneUnknown, Summary: c.Node + " was removed from the cluster, and no longer serves DNS",
 			Next: "Ask another node. Shut this one down, and wipe its data directory", Manual: "/docs/operate/nodes#remove-a-node",
@@ -110,30 +110,30 @@ func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 	}
 
 	list := memberProblems(c, from)
-	for _, alarm := range c.All() {
+	for _, a := range c.All() {
 		p := problem{rank: rankWarning, StatusProblem: api.StatusProblem{
-			Kind: "cluster", Tone: toneDegraded, Summary: alarm.Text, Next: "To see every alarm", Command: "meridian cluster check", Manual: manualOther,
+			Kind: "cluster", Tone: toneDegraded, Summary: a.Text, Next: "To see every alarm", Command: "meridian cluster check", Manual: manualOther,
 		}}
 
 		switch {
-		case alarm.Code == "rekey-running":
+		case alarm.RekeyRunning.Is(a):
 			p.Next = "To follow it"
 			p.Command = "meridian cluster status -w"
 			p.Manual = "/docs/operate/emergencies#shut-out-a-stolen-node"
-		case alarm.Severity == policy.SeverityNote:
+		case a.Severity == policy.SeverityNote:
 			continue
-		case alarm.Code == "few-nameservers":
+		case alarm.FewNameservers.Is(a):
 			p.rank, p.Tone = rankCritical, toneDown
 			p.Manual = manualEdges
-		case alarm.Severity == policy.SeverityCritical:
+		case a.Severity == policy.SeverityCritical:
 			p.rank, p.Tone = rankCritical, toneDown
-		case alarm.Code == "edges-lost":
+		case alarm.EdgesLost.Is(a):
 			adviseOnLostEdges(&p, c)
-		case alarm.Code == message.ReferencesMissing:
+		case alarm.ReferencesMissing.Is(a):
 			p.rank = rankAdvice
 			p.Kind = "set-up"
 			p.Tone = toneUnknown
-			p.Summary = "probing.reference is incomplete on " + strings.Join(alarm.Members, ", ")
+			p.Summary = "probing.reference is incomplete on " + strings.Join(a.Members, ", ")
 			p.Cause = "a node that is cut off could take other regions for dead"
 			p.Next = "List two targets outside your regions in node.yaml"
 			p.Command = ""

@@ -11,7 +11,8 @@ import (
 
 // generatedPages are made from the code. With the help, they are the reference in which readers look up exact names.
 var generatedPages = []string{
-	"reference/configuration.md", "reference/node.md", "reference/metrics.md", "reference/findings.md", commandsPage, "alerts.md",
+	"reference/configuration.md", "reference/node.md", "reference/metrics.md", "reference/findings.md", "reference/alarms.md",
+	commandsPage, "alerts.md",
 }
 
 // isReference reports whether the named page is generated.

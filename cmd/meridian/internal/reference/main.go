@@ -13,6 +13,7 @@ import (
 // pages lists the generated pages.
 var pages = []page{
 	{"alerts.md", readAlerts},
+	{"reference/alarms.md", readAlarms},
 	{"reference/configuration.md", readConfiguration},
 	{"reference/findings.md", readFindings},
 	{"reference/log.md", readLog},

@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/health"
 )
@@ -133,9 +134,9 @@ func (m *machine) awaitReady() error {
 		}
 	}
 
-	for _, alarm := range status.Coded {
-		if alarm.Code == "file-broken" && slices.Contains(alarm.Members, m.cfg.Node) {
-			m.say("warning: %s", alarm.Text)
+	for _, a := range status.Coded {
+		if a.Code == alarm.FileBroken.Code && slices.Contains(a.Members, m.cfg.Node) {
+			m.say("warning: %s", a.Text)
 		}
 	}
 

@@ -10,17 +10,17 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
-// holdFor is how long an alarm must last to fire, and be gone to resolve.
-const holdFor = 30 * time.Second
+// holdFor is how long a problem must usually last to fire, and be gone to resolve.
+const holdFor = alarm.UsualDelay
 
-// silentHold is how long an alarm about silent nameservers must last to fire. They have been silent for as long as a lost
-// member by then, and this only lets their peers ask once more.
-const silentHold = 8 * time.Second
+// alarmKey precedes an alarm's code in the key of its notices.
+const alarmKey = "alarm/"
 
 // maxQuoted limits the alarms whose texts one notice has.
 const maxQuoted = 3
@@ -48,6 +48,7 @@ type watched struct {
 	OpenProblem               // as it is now; Firing is set once it has been announced
 	announced   paging.Extent // in its last notice
 	since       time.Time     // when it appeared or, if it fires, when it went or became graver; otherwise zero
+	spreadAt    time.Time     // when a further edge last got it before it fired, if only edges have it
 }
 
 // extent returns how far a problem reaches. An alarm is a problem of each member that has it.
@@ -64,16 +65,24 @@ func (w *watched) hold() time.Duration {
 	if w.What == memberLost {
 		return 0
 	}
-	if w.Key == "alarm/changes-lost" && !w.Firing { // it is never transient, and drained servers have clients meanwhile
-		return 0
-	}
-	if (w.Key == "alarm/dns-silent" || w.Key == "alarm/few-nameservers") && !w.Firing {
-		return silentHold
+	if code, ok := strings.CutPrefix(w.Key, alarmKey); ok && !w.Firing {
+		return alarm.Of(code).Hold()
 	}
 	if k, ok := findingKind(w.Notice); ok {
 		return k.Delay
 	}
 	return holdFor
+}
+
+// isDue reports whether a problem has waited long enough to be announced or resolved.
+func (w *watched) isDue(now time.Time) bool {
+	return now.Sub(w.since) >= w.hold() && !w.isGathering(now)
+}
+
+// describeAs takes over the present text and reach of a problem.
+func (w *watched) describeAs(found *watched) {
+	w.Text, w.Witnesses = found.Text, found.Witnesses
+	w.Regions, w.Services = found.Regions, found.Services
 }
 
 // findingKind returns the kind of a notice that announces one of Problems.Findings, and reports whether it does.
@@ -112,34 +121,26 @@ func (w *watched) recovery(s *policy.State, at time.Time) notification.Notice {
 	return recovery(s, w.Notice, "up", "resolved: "+w.Text, at)
 }
 
-// ownEvents lists the critical alarms that have an event of their own.
-var ownEvents = []string{leaderlessKey, "ds-without-key"}
-
-// edgesLost is the code of the only alarm that gets a notice although it is a warning.
-const edgesLost = "edges-lost"
-
-// isCause reports whether an alarm calls for a notice, and neither has its own event nor follows from another.
-func (p Problems) isCause(alarm policy.Alarm) bool {
-	if alarm.Code == edgesLost {
-		return true
-	}
-	if alarm.Severity != policy.SeverityCritical || slices.Contains(ownEvents, alarm.Code) {
+// isCause reports whether an alarm calls for a notice, and does not follow from another.
+func (p Problems) isCause(a policy.Alarm) bool {
+	if !alarm.Notifies(a) {
 		return false
 	}
-
-	unexplained := func(member string) bool {
-		return !slices.ContainsFunc(p.Alarms, func(a policy.Alarm) bool {
-			return slices.Contains(holdsBack, a.Code) && slices.Contains(a.Members, member)
-		})
+	if a.Members == nil || (!alarm.NodeBehind.Is(a) && !alarm.EdgesBehind.Is(a)) {
+		return true
 	}
-	return alarm.Code != "node-behind" || alarm.Members == nil || slices.ContainsFunc(alarm.Members, unexplained)
+
+	var explained []string
+	for _, other := range p.Alarms {
+		if alarm.Of(other.Code).HoldsBack {
+			explained = append(explained, other.Members...)
+		}
+	}
+	return len(paging.Without(a.Members, explained)) > 0
 }
 
 // lapses lists the findings about sidecars and logs that are silent or failing.
 var lapses = []assess.Code{assess.SidecarSilent, assess.SidecarFailing, assess.LogSilent}
-
-// holdsBack lists the alarms that also make a node fall behind.
-var holdsBack = []string{"not-participating", "not-following", "compile-failed", "publisher-stuck"}
 
 // byCause returns one problem for each cause, by key. conds holds what has been announced in other ways.
 func (p Problems) byCause(s *policy.State, conds conditions) map[string]*watched {
@@ -162,13 +163,18 @@ func (p Problems) byCause(s *policy.State, conds conditions) map[string]*watched
 		add(memberKey+node, "member", memberLost, notification.Critical, describeLoss(node, silent, p.Spare)).Witnesses = []string{node}
 	}
 
-	for _, alarm := range p.Alarms {
-		if p.isCause(alarm) && !conds[alarm.Code].down {
-			w := add("alarm/"+alarm.Code, "member", "alarm", string(alarm.Severity), alarm.Text)
-			w.Witnesses = append(w.Witnesses, alarm.Members...)
-			if alarm.Members == nil { // those of the cluster can only be counted
-				w.Witnesses = append(w.Witnesses, fmt.Sprint("#", len(texts[w.Key])))
-			}
+	for _, a := range p.Alarms {
+		if !p.isCause(a) || conds[a.Code].down {
+			continue
+		}
+
+		w := add(alarmKey+a.Code, "member", "alarm", string(a.Severity), a.Text)
+		w.Witnesses = append(w.Witnesses, a.Members...)
+		if a.Members == nil { // those of the cluster can only be counted
+			w.Witnesses = append(w.Witnesses, fmt.Sprint("#", len(texts[w.Key])))
+		}
+		if a.Severity == policy.SeverityCritical { // edges may have it as a warning
+			w.Severity = notification.Critical
 		}
 	}
 
@@ -230,7 +236,7 @@ func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
-	found := p.byCause(s, n.conds)
+	found, edges := p.byCause(s, n.conds), edgesOf(s)
 	for key, w := range found {
 		n.watched[key] = cmp.Or(n.watched[key], w)
 	}
@@ -256,12 +262,12 @@ func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 		}
 
 		graver := present && found[key].Severity == notification.Critical && w.Severity != notification.Critical
-		if key == "alarm/"+edgesLost && present { // a further edge must last too, or each restart would be news
-			graver = found[key].extent().Exceeds(w.announced)
-		}
+		further := present && w.reachesFurtherEdges(found[key], edges)
 		if present {
-			w.Text, w.Witnesses = found[key].Text, found[key].Witnesses
-			w.Regions, w.Services = found[key].Regions, found[key].Services
+			w.gather(found[key], edges, now)
+		}
+		if present && !further { // until they have lasted, pages must not see them either
+			w.describeAs(found[key])
 		}
 
 		w.since = cmp.Or(w.since, now)
@@ -270,14 +276,18 @@ func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 			delete(n.watched, key)
 		case w.What == memberLost && memberOf(s, key) == nil: // the notice of its removal resolves it
 			delete(n.watched, key)
-		case w.Firing && !graver && (present || unknown):
+		case w.Firing && !graver && !further && (present || unknown):
 			if w.extent().Exceeds(w.announced) {
 				list = append(list, w.announce(s, now))
 			}
 			w.since = time.Time{}
-		case now.Sub(w.since) < w.hold():
+		case !w.isDue(now):
 		case present:
-			w.Severity = found[key].Severity
+			if graver || !w.Firing { // its recovery must reach those who got the problem
+				w.Severity = found[key].Severity
+			}
+
+			w.describeAs(found[key])
 			w.Cause = cmp.Or(n.conds.failedRegionOf(s, key), key)
 			list = append(list, w.announce(s, w.since))
 		default:
@@ -294,7 +304,7 @@ func (n *Notifier) ProblemDue(now time.Time) bool {
 	defer n.mu.Unlock()
 
 	for _, w := range n.watched {
-		if !w.since.IsZero() && now.Sub(w.since) >= w.hold() {
+		if !w.since.IsZero() && w.isDue(now) {
 			return true
 		}
 	}

@@ -389,7 +389,8 @@ func TestBypassIsAWarningAboutAService(t *testing.T) {
 }
 
 func TestLostEdgesAreOneWarning(t *testing.T) {
-	n := newTestCluster(t, 1, webhookTo(newFakeReceiver(t))).addNotifier()
+	const edgesLost = "edges-lost"
+	n, _ := notifierWithEdges(t, 4)
 	lost := func(edges ...string) Problems {
 		return Problems{Alarms: []policy.Alarm{{Code: edgesLost, Severity: policy.SeverityWarning, Text: strings.Join(edges, ", "), Members: edges}}}
 	}

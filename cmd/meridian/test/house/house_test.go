@@ -54,7 +54,8 @@ func listPackages(t *testing.T) []listedPackage {
 // and may import anything, but no other package may import them.
 const testTree = "cmd/meridian/test/"
 
-// policyLeaves are the packages below policy. A package that may import policy may import them too.
+// policyLeaves are the packages below policy. A package that may import policy may import them too, and
+// the table of alarms.
 var policyLeaves = []string{
 	"policy/acmecert", "policy/apierr", "policy/auditlog", "policy/cowtree", "policy/dnszone", "policy/feature", "policy/feed",
 	"policy/location", "policy/monitor", "policy/notification", "policy/querystats", "policy/schedule", "policy/secrets",
@@ -113,7 +114,7 @@ func TestHouseImports(t *testing.T) {
 			continue
 		}
 		if slices.Contains(allowed, "policy") {
-			allowed = slices.Concat(allowed, policyLeaves)
+			allowed = slices.Concat(allowed, policyLeaves, []string{"policy/alarm"})
 		}
 
 		for _, i := range p.Imports {

@@ -22,7 +22,7 @@ var commandImports = importRules{
 	"cmd/meridian/internal/localaddr":  {"policy"},
 	"cmd/meridian/internal/webserver":  {"cmd/meridian/internal/atomicfile", "policy/wording"},
 	"cmd/meridian/internal/manual":     {},
-	"cmd/meridian/internal/reference":  {"cmd/meridian/node", "policy/assess"},
+	"cmd/meridian/internal/reference":  {"cmd/meridian/node", "policy/alarm", "policy/assess"},
 
 	"cmd/meridian/client": {
 		"cmd/meridian/client/internal/accesscmd", "cmd/meridian/client/internal/cli",

@@ -26,6 +26,7 @@ var libraryImports = importRules{
 	"policy/zonesign":           {"policy/apierr", "policy/dnszone", "policy/units", "policy/internal/jsonform"},
 	"policy":                    append([]string{"policy/internal/caches", "policy/internal/statehash", "policy/internal/jsonform", "policy/internal/validate"}, policyLeaves...),
 	"policy/message":            {}, // any package may import it
+	"policy/alarm":              {"policy"},
 	"policy/wording":            {"policy", "policy/internal/caches"},
 	"policy/health":             {"policy", "policy/geo", "policy/internal/caches"}, // to find nearby vantages
 	"policy/geo":                {"policy", "policy/prefetch"},

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -242,7 +243,7 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus, allEdges bool) {
 	printFailureTolerance(w, s)
 
 	for _, a := range s.Alarms {
-		if a.Code == "rekey-running" {
+		if a.Code == alarm.RekeyRunning.Code {
 			fmt.Fprintln(w, a.Text)
 		}
 	}

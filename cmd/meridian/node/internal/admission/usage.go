@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 )
 
 const (
@@ -72,6 +73,6 @@ func (u Usage) addAlarm(a *policy.Alarms) {
 		consequence += ", and a failover or a restart may crash that node"
 	}
 
-	a.RaiseWarning("memory-low", "the configuration and zones need about %s of memory, and %s, so %s; %s",
+	alarm.MemoryLow.Raise(a, "the configuration and zones need about %s of memory, and %s, so %s; %s",
 		mebibytes(u.Bytes()), u.room(), consequence, u.advice())
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
@@ -11,7 +12,7 @@ import (
 // leader assesses its own answers, and so would not notice.
 func AddBreakGlassOutage(a *policy.Alarms, outages []*assess.Outage) {
 	if i := slices.IndexFunc(outages, (*assess.Outage).Down); i >= 0 {
-		a.RaiseCritical("break-glass-outage", "it has a break-glass drain, and no working server for service %s; "+
+		alarm.BreakGlassOutage.Raise(a, "it has a break-glass drain, and no working server for service %s; "+
 			"lift that drain if its target works", outages[i].Detail.Service)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -39,13 +40,13 @@ func addPresentMembers(c policy.ClusterStatus, a *policy.Alarms, now time.Time) 
 	}
 
 	if c.Authority != nil && c.Authority.Soon {
-		a.RaiseWarning("authority-expiring", "the cluster's certificate authority expires on %s; all cluster certificates expire with it; replace it with meridian cluster rekey", expiryDate(c.Authority))
+		alarm.AuthorityExpiring.Raise(a, "the cluster's certificate authority expires on %s; all cluster certificates expire with it; replace it with meridian cluster rekey", expiryDate(c.Authority))
 	}
 
 	witnessLeads := func(m policy.MemberStatus) bool { return m.Witness && m.Reachable && m.Node == c.Leader }
 	mayAnswer := func(m policy.MemberStatus) bool { return m.ServesDNS() && m.Reachable }
 	if slices.ContainsFunc(c.Members, witnessLeads) && !slices.ContainsFunc(c.Members, mayAnswer) {
-		a.RaiseCritical("no-nameserver", "only witnesses can be reached, and they serve no DNS; start a nameserver, or join a node without --witness")
+		alarm.NoNameserver.Raise(a, "only witnesses can be reached, and they serve no DNS; start a nameserver, or join a node without --witness")
 	}
 
 	addMixedVersions(c, a)
@@ -60,16 +61,16 @@ func addClockAndCertificate(m policy.MemberStatus, self string, a *policy.Alarms
 		if d < 0 {
 			direction = "behind"
 		}
-		a.RaiseWarning("clock-skew", "the clock of %s is %s %s that of %s (±%s): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
+		alarm.ClockSkew.Raise(a, "the clock of %s is %s %s that of %s (±%s): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
 			m.Node, units.Duration(d.Abs()).Brief(), direction, self, m.Clock.Uncertainty.Brief())
 	}
 
 	switch {
 	case m.Certificate == nil || !m.Certificate.Soon:
 	case m.Certificate.Expires.Before(now):
-		a.RaiseCritical("member-certificate", "the certificate of %s expired on %s, so other nodes reject it; check its log for the renewal error", m.Node, expiryDate(m.Certificate))
+		alarm.MemberCertificate.Raise(a, "the certificate of %s expired on %s, so other nodes reject it; check its log for the renewal error", m.Node, expiryDate(m.Certificate))
 	default:
-		a.RaiseWarning("member-certificate", "the certificate of %s expires on %s and was not renewed automatically four months ahead; check its log for the error", m.Node, expiryDate(m.Certificate))
+		alarm.MemberCertificate.Mild().Raise(a, "the certificate of %s expires on %s and was not renewed automatically four months ahead; check its log for the error", m.Node, expiryDate(m.Certificate))
 	}
 }
 
@@ -96,7 +97,7 @@ func AddMissingMembers(c policy.ClusterStatus, othersLeader string, a *policy.Al
 			silent = append(silent, m.Node)
 		case !m.Agent && !m.Edge && !m.Reachable:
 			gone = true
-			a.RaiseWarning("node-unreachable", "node %s cannot be reached from %s", m.Node, c.Node)
+			alarm.NodeUnreachable.Raise(a, "node %s cannot be reached from %s", m.Node, c.Node)
 		}
 	}
 
@@ -107,29 +108,29 @@ func AddMissingMembers(c policy.ClusterStatus, othersLeader string, a *policy.Al
 
 	switch {
 	case c.Leader == "" && othersLeader != "" && c.Withholding && c.Problem != "":
-		a.RaiseCritical("no-leader", "%s has no leader, although other nodes follow %s: it cannot store their changes, and leaves DNS queries to them; check its disk, and meanwhile use another node", c.Node, othersLeader)
+		alarm.NoLeader.Raise(a, "%s has no leader, although other nodes follow %s: it cannot store their changes, and leaves DNS queries to them; check its disk, and meanwhile use another node", c.Node, othersLeader)
 	case c.Leader == "" && othersLeader != "" && c.Withholding:
-		a.RaiseCritical("no-leader", "%s has no leader, although other nodes follow %s: it misses their changes, and leaves DNS queries to them; check that %[2]s can connect to its cluster port, and meanwhile use another node", c.Node, othersLeader)
+		alarm.NoLeader.Raise(a, "%s has no leader, although other nodes follow %s: it misses their changes, and leaves DNS queries to them; check that %[2]s can connect to its cluster port, and meanwhile use another node", c.Node, othersLeader)
 	case c.Leader == "" && slices.ContainsFunc(c.Members, func(m policy.MemberStatus) bool { return m.ID == c.ID && m.Witness }):
-		a.RaiseCritical("no-leader", "the witness %s has no leader, and reaches %d of %d voting nodes; it serves no DNS, so ask a nameserver what clients get, or run meridian dig NAME", c.Node, reached, voters)
+		alarm.NoLeader.Raise(a, "the witness %s has no leader, and reaches %d of %d voting nodes; it serves no DNS, so ask a nameserver what clients get, or run meridian dig NAME", c.Node, reached, voters)
 	case c.Leader == "" && othersLeader != "":
-		a.RaiseCritical("no-leader", "%s has no leader, although other nodes follow %s: it still serves DNS, but misses their changes; check its other alarms and its link to %[2]s, and meanwhile use another node", c.Node, othersLeader)
+		alarm.NoLeader.Raise(a, "%s has no leader, although other nodes follow %s: it still serves DNS, but misses their changes; check its other alarms and its link to %[2]s, and meanwhile use another node", c.Node, othersLeader)
 	case c.Leader == "":
-		a.RaiseCritical("no-leader", "the cluster has no leader: DNS is still served, but changes are blocked and the cluster cannot mark servers up or down; %d of %d voting nodes can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
+		alarm.NoLeader.Raise(a, "the cluster has no leader: DNS is still served, but changes are blocked and the cluster cannot mark servers up or down; %d of %d voting nodes can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
 	case tolerance.Vantages < 0:
-		a.RaiseCritical("too-few-vantages", "too few nodes and agents vote on health, so servers cannot be marked up or down and failover cannot happen: %s", tolerance.DescribeVerdicts())
+		alarm.TooFewVantages.Raise(a, "too few nodes and agents vote on health, so servers cannot be marked up or down and failover cannot happen: %s", tolerance.DescribeVerdicts())
 	case tolerance.Vantages == 0 && (gone || len(silent) > 0):
-		a.RaiseWarning("no-spare-vantage", "%s", tolerance.DescribeVerdicts())
+		alarm.NoSpareVantage.Raise(a, "%s", tolerance.DescribeVerdicts())
 	}
 
 	if c.Leader != "" && reached < voters && tolerance.Voters <= 0 {
-		a.RaiseWarning("no-spare-voter", "%s", tolerance.DescribeChanges())
+		alarm.NoSpareVoter.Raise(a, "%s", tolerance.DescribeChanges())
 	}
 	if len(silent) > 0 {
-		a.RaiseWarning("agent-silent", "%s silent (sending no probe results); if that lasts for a minute, other nodes and agents will take over the probing", describeAgents(silent))
+		alarm.AgentSilent.Raise(a, "%s silent (sending no probe results); if that lasts for a minute, other nodes and agents will take over the probing", describeAgents(silent))
 	}
 	if len(absent) > 0 {
-		a.RaiseWarning("agent-absent", "%s absent (no probe results for over a minute): other nodes and agents have taken over the probing. Two regions must now agree before a server is marked down. If an agent is gone for good, run meridian cluster remove %s", describeAgents(absent), absent[0])
+		alarm.AgentAbsent.Raise(a, "%s absent (no probe results for over a minute): other nodes and agents have taken over the probing. Two regions must now agree before a server is marked down. If an agent is gone for good, run meridian cluster remove %s", describeAgents(absent), absent[0])
 	}
 }
 
@@ -149,25 +150,26 @@ func addMemberProblems(members []policy.MemberStatus, a *policy.Alarms) {
 	var merged []*policy.Alarm
 	byText := map[string]*policy.Alarm{}
 	for _, m := range members {
-		for _, alarm := range m.All() {
-			first := byText[alarm.Text]
+		for _, own := range m.All() {
+			first := byText[own.Text]
 			if first == nil {
-				first = &policy.Alarm{Code: alarm.Code, Severity: alarm.Severity, Text: alarm.Text}
-				byText[alarm.Text] = first
+				first = &own
+				first.Members = nil
+				byText[own.Text] = first
 				merged = append(merged, first)
 			}
 
 			first.Members = append(first.Members, m.Node)
-			if alarm.Severity == policy.SeverityCritical {
-				first.Severity = alarm.Severity
+			if own.Severity == policy.SeverityCritical {
+				first.Severity = own.Severity
 			}
 		}
 	}
 
-	for _, alarm := range merged {
-		slices.Sort(alarm.Members)
-		alarm.Text = strings.Join(alarm.Members, ", ") + ": " + alarm.Text
-		a.Raise(*alarm)
+	for _, shared := range merged {
+		slices.Sort(shared.Members)
+		shared.Text = strings.Join(shared.Members, ", ") + ": " + shared.Text
+		a.Raise(*shared)
 	}
 }
 
@@ -195,9 +197,9 @@ func addMixedVersions(c policy.ClusterStatus, a *policy.Alarms) {
 		if len(levels) > 1 {
 			text += later
 		}
-		a.RaiseWarning("mixed-versions", "%s", text)
+		alarm.MixedVersions.Raise(a, "%s", text)
 	case len(levels) > 1:
-		a.RaiseWarning("mixed-versions", "nodes support different sets of Meridian features (feature levels %s, where higher is newer)%s", strings.Trim(fmt.Sprint(slices.Sorted(maps.Keys(levels))), "[]"), later)
+		alarm.MixedVersions.Raise(a, "nodes support different sets of Meridian features (feature levels %s, where higher is newer)%s", strings.Trim(fmt.Sprint(slices.Sorted(maps.Keys(levels))), "[]"), later)
 	}
 }
 
@@ -216,11 +218,11 @@ func AddUnresolvedHostnames(s *policy.State, a *policy.Alarms) {
 
 		more++
 		if more <= most {
-			a.RaiseWarning("hostname-unresolved", "%s", r.Problem())
+			alarm.HostnameUnresolved.Raise(a, "%s", r.Problem())
 		}
 	}
 
 	if more > most {
-		a.RaiseWarning("hostname-unresolved", "%d more server hostnames cannot be resolved; see meridian get health", more-most)
+		alarm.HostnameUnresolved.Raise(a, "%d more server hostnames cannot be resolved; see meridian get health", more-most)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -38,10 +39,10 @@ func AddClusterClock(members []policy.MemberStatus, ownAhead time.Duration, a *p
 		"revisions and incidents are %s. Drains still last as long as you ask; see /docs/operate/incidents#the-clusters-clock"
 	switch {
 	case low > maxClusterClockError:
-		a.RaiseNote("cluster-clock", text, units.Duration(low.Round(time.Second)).Brief(), "behind",
+		alarm.ClusterClock.Raise(a, text, units.Duration(low.Round(time.Second)).Brief(), "behind",
 			"too early, and freezes and schedules run late")
 	case high < -maxClusterClockError:
-		a.RaiseNote("cluster-clock", text, units.Duration(-high.Round(time.Second)).Brief(), "ahead of",
+		alarm.ClusterClock.Raise(a, text, units.Duration(-high.Round(time.Second)).Brief(), "ahead of",
 			"too late, freezes and schedules run early, and a shutdown of all nodes can prolong a drain")
 	}
 }

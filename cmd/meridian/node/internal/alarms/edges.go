@@ -4,14 +4,16 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Some edges are always down, so no problem of an edge is critical, and each kind is one alarm that names the edges. What
-// is critical is that too few nameservers are left.
+// Some edges are always down, so the table of alarms lowers most of their problems, and each kind is one alarm that names
+// the edges. What is critical is that too few nameservers are left.
 
 // AddNameserverAlarms adds to c the alarms about its edges, and those in dns, which are about the nodes' DNS addresses.
 // withholding has the labels of the nodes that give no answers on purpose.
@@ -25,14 +27,14 @@ func AddNameserverAlarms(c *policy.ClusterStatus, dns []policy.Alarm, withholdin
 	}
 
 	silent := map[string]bool{}
-	for _, alarm := range dns {
-		node := alarm.Members[0]
-		silent[node] = alarm.Severity == policy.SeverityCritical
+	for _, a := range dns {
+		node := a.Members[0]
+		silent[node] = a.Severity == policy.SeverityCritical
 		switch {
 		case edges[node] == nil:
-			c.Raise(alarm)
+			c.Raise(a)
 		case !silent[node]:
-			edges[node].Raise(alarm)
+			edges[node].Raise(a)
 		}
 	}
 
@@ -86,22 +88,32 @@ func addLostEdges(c *policy.ClusterStatus, silentDNS map[string]bool, edges int)
 	}
 
 	slices.Sort(lost)
-	c.Raise(policy.Alarm{Code: "edges-lost", Severity: policy.SeverityWarning, Text: text, Members: lost})
+	c.Raise(alarm.EdgesLost.New(text, lost...))
 }
 
-// addEdgeProblems adds one alarm for each code among the edges' own, with the text of the first edge that has it.
+// addEdgeProblems adds one alarm for each code among the edges' own, with the text of the first edge that has it. The
+// forms of a code that receivers hear of are kept apart from those that they do not.
 func addEdgeProblems(c *policy.ClusterStatus, edges map[string]*policy.Alarms) {
-	byCode := map[string]*policy.Alarm{}
+	type form struct {
+		code     string
+		notifies bool
+	}
+
+	var merged []*policy.Alarm
+	byForm := map[form]*policy.Alarm{}
 	for _, node := range slices.Sorted(maps.Keys(edges)) {
-		for _, alarm := range edges[node].Coded {
-			first := byCode[alarm.Code]
+		for _, own := range edges[node].Coded {
+			own = alarm.OfEdge(own, node)
+			key := form{own.Code, alarm.Notifies(own)}
+			first := byForm[key]
 			if first == nil {
-				first = &policy.Alarm{Code: alarm.Code, Severity: policy.SeverityNote, Text: alarm.Text}
-				byCode[alarm.Code] = first
+				byForm[key] = &own
+				merged = append(merged, &own)
+				continue
 			}
 
-			if alarm.Severity != policy.SeverityNote {
-				first.Severity = policy.SeverityWarning
+			if first.Severity == policy.SeverityNote {
+				first.Severity = own.Severity
 			}
 			if !slices.Contains(first.Members, node) {
 				first.Members = append(first.Members, node)
@@ -109,17 +121,13 @@ func addEdgeProblems(c *policy.ClusterStatus, edges map[string]*policy.Alarms) {
 		}
 	}
 
-	for _, code := range slices.Sorted(maps.Keys(byCode)) {
-		alarm := *byCode[code]
-		if code == "node-behind" {
-			alarm.Code = "edges-behind"
+	slices.SortStableFunc(merged, func(a, b *policy.Alarm) int { return strings.Compare(a.Code, b.Code) })
+	for _, shared := range merged {
+		shared.Text = "edge " + shared.Members[0] + ": " + shared.Text
+		if others := shared.Members[1:]; len(others) > 0 {
+			shared.Text += ". The same goes for " + message.List(others, maxLabels)
 		}
-
-		alarm.Text = "edge " + alarm.Members[0] + ": " + alarm.Text
-		if others := alarm.Members[1:]; len(others) > 0 {
-			alarm.Text += ". The same goes for " + message.List(others, maxLabels)
-		}
-		c.Raise(alarm)
+		c.Raise(*shared)
 	}
 }
 
@@ -141,7 +149,7 @@ func addFewNameservers(c *policy.ClusterStatus, mute func(node string) bool) {
 	}
 
 	if edgeLost && (2*left < all || left < 2) {
-		c.RaiseCritical("few-nameservers", "only %d of the %d nameservers are left, and they take all queries; "+
+		alarm.FewNameservers.Raise(&c.Amiss, "only %d of the %d nameservers are left, and they take all queries; "+
 			"bring edges back, or run meridian cluster remove for those that are gone for good", left, all)
 	}
 }
@@ -152,7 +160,7 @@ func isLeft(m policy.MemberStatus) bool {
 	if !m.Reachable {
 		return m.Stopped == "" && time.Duration(m.LastHeard) <= MemberLostAfter
 	}
-	return m.Published.Index > 0 && !slices.ContainsFunc(m.All(), func(a policy.Alarm) bool { return a.Code == "signing-failed" })
+	return m.Published.Index > 0 && !alarm.SigningFailed.In(m.All())
 }
 
 // AddEdgeSetting warns if the setting in node.yaml contradicts the node's member record, which may be nil.
@@ -160,8 +168,8 @@ func AddEdgeSetting(a *policy.Alarms, record *policy.Member, setting bool) {
 	switch {
 	case record == nil || record.Edge == setting:
 	case setting:
-		a.RaiseWarning("edge-setting", `node.yaml has "edge: true", but this node joined as a voter, and stays one; remove that line, or empty its data directory and run meridian join --edge`)
+		alarm.EdgeSetting.Raise(a, `node.yaml has "edge: true", but this node joined as a voter, and stays one; remove that line, or empty its data directory and run meridian join --edge`)
 	default:
-		a.RaiseWarning("edge-setting", `node.yaml lacks "edge: true", but this node joined as an edge, and stays one; add that line, or empty its data directory and run meridian join`)
+		alarm.EdgeSetting.Raise(a, `node.yaml lacks "edge: true", but this node joined as an edge, and stays one; add that line, or empty its data directory and run meridian join`)
 	}
 }

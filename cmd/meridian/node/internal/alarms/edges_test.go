@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -67,6 +68,29 @@ func TestProblemsOfEdgesAreWarnings(t *testing.T) {
 
 	got := codesOf(&c, silent("n0"), silent("n5"))
 	if want := []string{"critical dns-silent", "warning edges-behind", "warning edges-lost"}; !slices.Equal(got, want) {
+		t.Errorf("alarms = %q, want %q", got, want)
+	}
+}
+
+func TestEdgesWithWrongAnswers(t *testing.T) {
+	c := clusterWithEdges(1, 5, 0)
+	alarm.FileBroken.Mild().Raise(&c.Members[1].Amiss, "this node uses its last good copy")
+	alarm.FileBroken.Raise(&c.Members[2].Amiss, alarm.WithoutPlaces)
+	alarm.ChangesLost.Raise(&c.Members[3].Amiss, "it gave up a drain")
+	alarm.ChangesLost.Raise(&c.Members[4].Amiss, "it gave up a drain")
+	alarm.JournalUnwritable.Raise(&c.Members[5].Amiss, "the disk is full")
+	AddNameserverAlarms(&c, nil, nil, time.Now())
+
+	var got []string
+	for _, a := range c.All() {
+		got = append(got, fmt.Sprint(a.Severity, " ", a.Code, " ", a.Members, " ", alarm.Notifies(a)))
+	}
+
+	want := []string{
+		"critical changes-lost [n3 n4] true", "warning file-broken [n1] false", "warning file-broken [n2] true",
+		"warning journal-unwritable [n5] false",
+	}
+	if !slices.Equal(got, want) {
 		t.Errorf("alarms = %q, want %q", got, want)
 	}
 }

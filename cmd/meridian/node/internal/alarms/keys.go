@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -24,7 +25,7 @@ func AddRekey(s *policy.State, clock int64, a *policy.Alarms) {
 	r := s.Cluster.Rekey
 	if !r.Running() {
 		if len(pending) > 0 {
-			a.RaiseWarning("rekey-missed", "%s missed the last rekey, and will get the new keys on returning; remove any member that may be in other hands, as in meridian cluster remove %s", message.List(pending, maxLabels), pending[0])
+			alarm.RekeyMissed.Raise(a, "%s missed the last rekey, and will get the new keys on returning; remove any member that may be in other hands, as in meridian cluster remove %s", message.List(pending, maxLabels), pending[0])
 		}
 		return
 	}
@@ -35,10 +36,10 @@ func AddRekey(s *policy.State, clock int64, a *policy.Alarms) {
 	}
 
 	if time.Duration(clock-r.StartedAt) > slowRekey {
-		a.RaiseWarning("rekey-stalled", "a rekey has not finished in time, and %s; see the logs of the leader and of any member named here", step)
+		alarm.RekeyStalled.Raise(a, "a rekey has not finished in time, and %s; see the logs of the leader and of any member named here", step)
 		return
 	}
-	a.Raise(policy.Alarm{Code: "rekey-running", Severity: policy.SeverityNote, Text: "a rekey is replacing the cluster's keys, and " + step})
+	alarm.RekeyRunning.Raise(a, "a rekey is replacing the cluster's keys, and %s", step)
 }
 
 // AddRemovedCallers warns of removed members that have called lately. It allows each some time to learn of its removal.
@@ -55,7 +56,7 @@ func AddRemovedCallers(s *policy.State, clock int64, callers []peer.RemovedCalle
 		if r := s.Cluster.Rekey; r != nil && r.StartedAt >= removedAt {
 			advice = "the keys that it holds have been replaced"
 		}
-		a.RaiseWarning("removed-calling", "%s still calls in the name of a removed member, and is refused (see meridian audit --object member/%s). "+
+		alarm.RemovedCalling.Raise(a, "%s still calls in the name of a removed member, and is refused (see meridian audit --object member/%s). "+
 			"Shut that member down and wipe its disk, or block the address; %s", c.From, c.ID, advice)
 	}
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/assess"
-	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 const (
@@ -28,14 +28,14 @@ const (
 // AddLowDisk warns if the disk that holds dir is nearly full.
 func AddLowDisk(a *policy.Alarms, dir string) {
 	if left, of := diskSpace(dir); of > 0 && left < lowDisk && left < of/5 {
-		a.RaiseWarning("disk-low", "the disk of %s has %d of %d MiB left: free up space", dir, left>>20, of>>20)
+		alarm.DiskLow.Raise(a, "the disk of %s has %d of %d MiB left: free up space", dir, left>>20, of>>20)
 	}
 }
 
 // AddSlowDisk warns that each write to the disk that holds dir takes some time, unless that is 0.
 func AddSlowDisk(a *policy.Alarms, dir string, write time.Duration) {
 	if write > 0 {
-		a.RaiseWarning("disk-slow", "the disk of %s is slow: each write takes %v or more, which delays failovers and changes; give it a faster disk, or move other work off this one", dir, write.Truncate(100*time.Millisecond))
+		alarm.DiskSlow.Raise(a, "the disk of %s is slow: each write takes %v or more, which delays failovers and changes; give it a faster disk, or move other work off this one", dir, write.Truncate(100*time.Millisecond))
 	}
 }
 
@@ -44,9 +44,9 @@ func AddSlowDisk(a *policy.Alarms, dir string, write time.Duration) {
 func AddCertificateExpiry(a *policy.Alarms, section string, leaf *x509.Certificate, now time.Time) {
 	switch {
 	case now.After(leaf.NotAfter):
-		a.RaiseCritical("listener-certificate", "the certificate of %s expired on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
+		alarm.ListenerCertificate.Raise(a, "the certificate of %s expired on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
 	case assess.RenewalOverdue(leaf.NotBefore, leaf.NotAfter, now, certificateFileWarning):
-		a.RaiseWarning("listener-certificate", "the certificate of %s expires on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
+		alarm.ListenerCertificate.Mild().Raise(a, "the certificate of %s expires on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
 	}
 }
 
@@ -66,18 +66,18 @@ func AddMissingReferences(a *policy.Alarms, s *policy.State, addr string, target
 
 	switch {
 	case len(regions) >= enoughRegions && len(targets) == 0:
-		a.RaiseNote(message.ReferencesMissing, "probing.reference is empty, so a node that is cut off together with its region would take the other regions for dead, and send all who still reach it to its own; to prevent that, list %d targets outside your regions", minReferenceTargets)
+		alarm.ReferencesMissing.Mild().Raise(a, "probing.reference is empty, so a node that is cut off together with its region would take the other regions for dead, and send all who still reach it to its own; to prevent that, list %d targets outside your regions", minReferenceTargets)
 	case len(regions) >= enoughRegions:
-		a.RaiseNote(message.ReferencesMissing, "probing.reference has fewer than %d targets outside your regions, so a node that reaches no other region may not know whether it is cut off or they are dead", minReferenceTargets)
+		alarm.ReferencesMissing.Mild().Raise(a, "probing.reference has fewer than %d targets outside your regions, so a node that reaches no other region may not know whether it is cut off or they are dead", minReferenceTargets)
 	default:
-		a.RaiseWarning(message.ReferencesMissing, "probing.reference needs %d targets outside your regions, which a node contacts to test its own network. Without them, a node that is cut off may wrongly decide that the other regions are down, and send their clients elsewhere", minReferenceTargets)
+		alarm.ReferencesMissing.Raise(a, "probing.reference needs %d targets outside your regions, which a node contacts to test its own network. Without them, a node that is cut off may wrongly decide that the other regions are down, and send their clients elsewhere", minReferenceTargets)
 	}
 }
 
 // AddCrashLoop raises an alarm while work is paused because of a crash loop.
 func AddCrashLoop(a *policy.Alarms, crashes *crashloop.Guard) {
 	if err := crashes.Err(); err != nil {
-		a.RaiseCritical("crash-loop", "%v", err)
+		alarm.CrashLoop.Raise(a, "%v", err)
 	}
 }
 
@@ -86,9 +86,9 @@ func AddCrashLoop(a *policy.Alarms, crashes *crashloop.Guard) {
 func AddAbstention(a *policy.Alarms, abstains, onlyNode bool) {
 	switch {
 	case abstains && onlyNode:
-		a.RaiseCritical("abstaining", "this node cannot reach any reference target (an address that it contacts to test its own network), so it ignores failed probes and does not fail over; check its network, and list two reachable targets outside your regions in probing.reference")
+		alarm.Abstaining.Raise(a, "this node cannot reach any reference target (an address that it contacts to test its own network), so it ignores failed probes and does not fail over; check its network, and list two reachable targets outside your regions in probing.reference")
 	case abstains:
-		a.RaiseWarning("abstaining", "this node or agent cannot reach any reference target, so it distrusts its own probes and does not vote on health: check its network. The targets are the addresses in probing.reference, and the nodes and servers in other regions")
+		alarm.Abstaining.Mild().Raise(a, "this node or agent cannot reach any reference target, so it distrusts its own probes and does not vote on health: check its network. The targets are the addresses in probing.reference, and the nodes and servers in other regions")
 	}
 }
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 )
 
 // MaxZonesListed is how many secondary zones are named at once. One dead primary can affect thousands.
@@ -36,27 +36,25 @@ func AddSecondaryZones(s *policy.State, a *policy.Alarms) {
 	for _, f := range s.Fetched.Refs {
 		text := SecondaryZoneProblem(f)
 		critical := f.Expired || f.Blocked
-		add := a.RaiseWarning
-
 		if text == "" || f.Held {
 			continue
 		}
-		if critical {
-			add = a.RaiseCritical
-		}
 
-		code := "secondary-zone"
-		if f.Expired {
-			code = string(assess.ZoneExpired) // the same cause as the outage of its services
+		kind := alarm.SecondaryZone.Mild()
+		switch {
+		case f.Expired:
+			kind = alarm.ZoneExpired // the same cause as the outage of its services
+		case f.Blocked:
+			kind = alarm.SecondaryZone
 		}
 
 		count[critical]++
 		if count[critical] <= MaxZonesListed {
-			add(code, "%s", text)
+			kind.Raise(a, "%s", text)
 		}
 	}
 
 	if max(count[true], count[false]) > MaxZonesListed {
-		a.RaiseWarning("secondary-zone", "%d secondary zones need attention in total; see meridian zone secondary status", count[true]+count[false])
+		alarm.SecondaryZone.Mild().Raise(a, "%d secondary zones need attention in total; see meridian zone secondary status", count[true]+count[false])
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 )
 
 // StallLimit is how long the prober or the publisher may be held up before that is an alarm.
@@ -18,10 +19,10 @@ type Stalls struct{ Prober, Publisher error }
 // Add raises an alarm for each stall.
 func (s Stalls) Add(a *policy.Alarms) {
 	if s.Prober != nil {
-		a.RaiseCritical("prober-stuck", "the prober is stuck, so failures may go unnoticed: %v; restart the process, after meridian debug if it is a node", s.Prober)
+		alarm.ProberStuck.Raise(a, "the prober is stuck, so failures may go unnoticed: %v; restart the process, after meridian debug if it is a node", s.Prober)
 	}
 	if s.Publisher != nil {
-		a.RaiseCritical("publisher-stuck", "the publisher is stuck, so failovers and drains may not reach this node's answers: %v; run meridian debug, then restart the node", s.Publisher)
+		alarm.PublisherStuck.Raise(a, "the publisher is stuck, so failovers and drains may not reach this node's answers: %v; run meridian debug, then restart the node", s.Publisher)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -59,8 +60,7 @@ func AddHashMismatches(all []MemberHash, a *policy.Alarms) {
 // voters in the cluster.
 func addHashMismatch(index uint64, byHash map[string][]MemberHash, voters int, a *policy.Alarms) {
 	var groups, diverged []string
-	hasMajority, builds := false, map[string]bool{}
-	raise := a.RaiseWarning // unless more than edges are wrong
+	hasMajority, onlyEdges, builds := false, true, map[string]bool{}
 	for _, group := range byHash {
 		var nodes []string
 		votes := 0
@@ -77,21 +77,27 @@ func addHashMismatch(index uint64, byHash map[string][]MemberHash, voters int, a
 			hasMajority = true
 		} else {
 			diverged = append(diverged, nodes...)
-			if slices.ContainsFunc(group, func(s MemberHash) bool { return !s.edge }) {
-				raise = a.RaiseCritical
-			}
+			onlyEdges = onlyEdges && !slices.ContainsFunc(group, func(s MemberHash) bool { return !s.edge })
 		}
 	}
 
 	slices.Sort(groups)
 	slices.Sort(diverged)
 	text := fmt.Sprintf("nodes hold different states at index %d: %s; ", index, strings.Join(groups, " versus "))
+	kind := alarm.StateDiverged
 	switch {
 	case len(builds) > 1:
-		a.RaiseWarning("state-diverged", "%s", text+"they run different builds, which may be the cause, so no node repairs itself: upgrade all nodes to the same binary and check again")
+		kind = kind.Mild()
+		text += "they run different builds, which may be the cause, so no node repairs itself: upgrade all nodes to the same binary and check again"
 	case hasMajority:
-		raise("state-diverged", "%s", text+"wrong: "+message.List(diverged, maxLabels)+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
+		text += "wrong: " + message.List(diverged, maxLabels) + ". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN"
 	default:
-		a.RaiseCritical("state-diverged", "%s", text+"no state has a majority: make no changes, and compare the nodes (meridian get config, meridian audit)")
+		text += "no state has a majority: make no changes, and compare the nodes (meridian get config, meridian audit)"
 	}
+
+	if hasMajority && onlyEdges {
+		a.Raise(kind.Mild().New(text, diverged...))
+		return
+	}
+	a.Raise(kind.New(text))
 }

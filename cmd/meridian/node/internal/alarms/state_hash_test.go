@@ -1,10 +1,12 @@
 package alarms
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 )
 
 // The alarm names the diverged nodes, and never those in the majority.
@@ -39,6 +41,11 @@ func TestHashMismatchAlarms(t *testing.T) {
 		if !strings.Contains(got, c.want) || (c.want == "") != (got == "") || (len(a.Critical) > 0) != c.critical {
 			t.Errorf("%s: alarms = %q, want a warning with %q (none if empty), and critical: %t",
 				name, a, c.want, c.critical)
+		}
+
+		want := c.critical || slices.Contains(c.all, edge)
+		if notifies := slices.ContainsFunc(a.All(), alarm.Notifies); notifies != want {
+			t.Errorf("%s: notifies = %v, want %v", name, notifies, want)
 		}
 	}
 }

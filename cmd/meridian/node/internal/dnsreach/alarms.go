@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 )
 
 // AddAlarms reports the running nodes that do not answer their peers, given every member's status. That is critical for
@@ -46,14 +47,14 @@ func (c *Checker) AddAlarms(replies []rpc.Reply[rpc.StatusReply], a *policy.Alar
 		switch {
 		case len(lostBy) > 0:
 			slices.Sort(lostBy)
-			alarm := policy.Alarm{Code: "dns-silent", Severity: policy.SeverityCritical, Members: []string{target.Node}}
+			kind := alarm.DNSSilent
 			if answers || awaited {
-				alarm.Severity = policy.SeverityWarning
+				kind = kind.Mild()
 			}
 
-			alarm.Text = fmt.Sprintf("%s is running, but no longer answers DNS queries from %s at %s (%s); check its firewall and its log",
+			text := fmt.Sprintf("%s is running, but no longer answers DNS queries from %s at %s (%s); check its firewall and its log",
 				target.Node, strings.Join(lostBy, ", "), addr, failure)
-			silent = append(silent, alarm)
+			silent = append(silent, kind.New(text, target.Node))
 		case failure != "" && !answers:
 			advice := "open that port to the nodes, or set dns.advertise"
 			if target.DNSAddress == "" {
@@ -61,13 +62,13 @@ func (c *Checker) AddAlarms(replies []rpc.Reply[rpc.StatusReply], a *policy.Alar
 			}
 			text := fmt.Sprintf("%s has never answered another node's DNS query at %s (%s), so a blocked port would go unnoticed; %s",
 				target.Node, addr, failure, advice)
-			a.Raise(policy.Alarm{Code: "dns-unverified", Severity: policy.SeverityNote, Text: text, Members: []string{target.Node}})
+			a.Raise(alarm.DNSUnverified.New(text, target.Node))
 		}
 	}
 
 	slices.SortFunc(silent, func(x, y policy.Alarm) int { return strings.Compare(x.Text, y.Text) })
-	for _, alarm := range silent {
-		a.Raise(alarm)
+	for _, found := range silent {
+		a.Raise(found)
 	}
 }
 

@@ -2,6 +2,7 @@ package dnssec
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
@@ -27,14 +28,14 @@ func AddAlarms(s *policy.State, a *policy.Alarms) {
 	}
 
 	for _, text := range critical[:min(len(critical), maxAlarms)] {
-		a.RaiseCritical("ds-without-key", "%s", text)
+		alarm.DSWithoutKey.Raise(a, "%s", text)
 	}
 
 	for _, text := range warnings[:min(len(warnings), maxAlarms)] {
-		a.RaiseWarning("signed-zone", "%s", text)
+		alarm.SignedZone.Raise(a, "%s", text)
 	}
 
 	if max(len(critical), len(warnings)) > maxAlarms {
-		a.RaiseWarning("signed-zone", "signed zones have %d problems in total; see meridian zone status", len(critical)+len(warnings))
+		alarm.SignedZone.Raise(a, "signed zones have %d problems in total; see meridian zone status", len(critical)+len(warnings))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -47,10 +48,10 @@ func describeWriters(s *policy.State, pool string, w steer.Writers) string {
 // manager.
 func AddWriterAlarms(a *policy.Alarms, s *policy.State, of map[string]steer.Writers) {
 	for _, pool := range slices.Sorted(maps.Keys(of)) {
-		add := a.RaiseWarning
+		kind := alarm.PrimaryUnconfirmed.Mild()
 		if of[pool].Unconfirmed {
-			add = a.RaiseCritical
+			kind = alarm.PrimaryUnconfirmed
 		}
-		add("primary-unconfirmed", "%s", describeWriters(s, pool, of[pool]))
+		kind.Raise(a, "%s", describeWriters(s, pool, of[pool]))
 	}
 }

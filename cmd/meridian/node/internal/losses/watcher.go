@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 )
 
 const (
@@ -81,7 +82,7 @@ type Watcher struct {
 func (w *Watcher) AddAlarms(a *policy.Alarms) {
 	if texts := w.alarms.Load(); texts != nil {
 		for _, text := range *texts {
-			a.RaiseCritical("changes-lost", "%s", text)
+			alarm.ChangesLost.Raise(a, "%s", text)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -205,7 +206,7 @@ func (m *Manager) saveFromMemory() {
 // AddDeletionAlarm raises an alarm if files were deleted from the data directory since the node started.
 func (m *Manager) AddDeletionAlarm(a *policy.Alarms) {
 	if m.deleted.Load() {
-		a.RaiseCritical("data-deleted", "files in %s were deleted while the node was running, so it saves its state again from memory; find the cause, check its backups, and reload the node to recreate its socket and local tokens", m.Config.DataDir)
+		alarm.DataDeleted.Raise(a, "files in %s were deleted while the node was running, so it saves its state again from memory; find the cause, check its backups, and reload the node to recreate its socket and local tokens", m.Config.DataDir)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -96,7 +97,7 @@ func (m *Manager) HandleRefusal(ctx context.Context) {
 // AddRefusalAlarm raises an alarm if this node cannot authenticate with any other.
 func (m *Manager) AddRefusalAlarm(a *policy.Alarms) {
 	if m.Trust.IsRefused() && !m.IsRemoved() {
-		a.RaiseCritical("key-refused", refusalAdvice)
+		alarm.KeyRefused.Raise(a, refusalAdvice)
 	}
 }
 

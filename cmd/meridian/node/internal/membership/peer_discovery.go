@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
@@ -87,7 +88,7 @@ func (d *peerDiscovery) addAlarms(a *policy.Alarms) {
 	defer d.mu.Unlock()
 	for _, at := range slices.Sorted(maps.Keys(d.diverged)) {
 		if d.diverged[at] {
-			a.RaiseCritical("cluster-split", "%s is in another cluster: a disaster recovery split the original cluster into two, and the two have diverged. Choose one to keep. Stop the other's nodes, and start each with an empty data directory, cluster.join and MERIDIAN_TOKEN", at)
+			alarm.ClusterSplit.Raise(a, "%s is in another cluster: a disaster recovery split the original cluster into two, and the two have diverged. Choose one to keep. Stop the other's nodes, and start each with an empty data directory, cluster.join and MERIDIAN_TOKEN", at)
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 )
 
 // Call carries padding, which [Handle] discards. An earlier release refuses it, which proves just as much.
@@ -134,6 +135,6 @@ func AddAlarm(replies []rpc.Reply[rpc.StatusReply], silence func(id string) time
 	}
 
 	slices.Sort(links)
-	a.RaiseWarning("large-packets-lost", "large packets are lost %s, although small ones arrive, so changes and failovers may stall; "+
+	alarm.LargePacketsLost.Raise(a, "large packets are lost %s, although small ones arrive, so changes and failovers may stall; "+
 		"check the MTU of the path, and that firewalls let ICMP through", strings.Join(slices.Compact(links), ", "))
 }

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 )
 
 // filePoll is how often watched files are checked for changes.
@@ -22,7 +22,7 @@ type watcher struct {
 	setting string // the key in the node's configuration, such as "geo.database"
 	files   []string
 	load    func() (changed bool, err error)
-	effect  func() (policy.Severity, string) // returns what follows from the files being broken
+	effect  func() (*alarm.Kind, string) // returns what follows from the files being broken
 	log     *slog.Logger
 
 	seen    []os.FileInfo         // file information at the last load; nil for a missing file

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 )
 
 // Files holds the content of the files that a node's configuration names.
@@ -76,8 +77,8 @@ func (f *Files) watchACME(cfg *acme.Config) {
 			_, err := acme.New(cfg, acme.Node{})
 			return false, err
 		},
-		effect: func() (policy.Severity, string) {
-			return policy.SeverityWarning, "this node may be unable to renew its certificate"
+		effect: func() (*alarm.Kind, string) {
+			return alarm.FileBroken.Mild(), "this node may be unable to renew its certificate"
 		},
 	})
 }
@@ -95,9 +96,8 @@ func (f *Files) Err() error {
 func (f *Files) AddAlarms(a *policy.Alarms) {
 	for _, w := range f.watchers {
 		if err := w.err(); err != nil {
-			severity, effect := w.effect()
-			text := "a file cannot be loaded, so " + effect + "; replace the file, which needs no restart: " + err.Error()
-			a.Raise(policy.Alarm{Code: "file-broken", Severity: severity, Text: text})
+			kind, effect := w.effect()
+			kind.Raise(a, "a file cannot be loaded, so %s; replace the file, which needs no restart: %v", effect, err)
 		}
 	}
 }

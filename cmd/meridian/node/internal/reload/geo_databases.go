@@ -10,7 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
@@ -64,8 +64,8 @@ func (f *Files) openGeo(cfg nodeconfig.Geo, dir *datadir.Dir) {
 		return err
 	}}
 
-	f.openDatabase("geo.database", places, "this node locates clients with the built-in data")
-	f.openDatabase("geo.asn", numbers, "this node knows no client's AS number")
+	f.openDatabase("geo.database", places, alarm.WithoutPlaces)
+	f.openDatabase("geo.asn", numbers, alarm.WithoutASNs)
 	if g.table == nil {
 		g.use(geo.Deferred(), nil)
 	}
@@ -79,11 +79,11 @@ func (f *Files) openDatabase(setting string, d *databaseFile, without string) {
 	}
 
 	f.geo.files = append(f.geo.files, d)
-	f.watch(&watcher{setting: setting, files: []string{d.file}, load: d.load, effect: func() (policy.Severity, string) {
+	f.watch(&watcher{setting: setting, files: []string{d.file}, load: d.load, effect: func() (*alarm.Kind, string) {
 		if d.loaded.Load() {
-			return policy.SeverityWarning, "this node uses its last good copy"
+			return alarm.FileBroken.Mild(), "this node uses its last good copy"
 		}
-		return policy.SeverityCritical, without
+		return alarm.FileBroken, without
 	}})
 
 	if !d.loaded.Load() {

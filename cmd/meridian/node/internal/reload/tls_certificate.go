@@ -9,7 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 )
 
 // Certificate holds a TLS certificate that can be replaced while it is in use. An expired one is still served: some
@@ -22,11 +22,11 @@ type Certificate struct {
 // openCertificate loads and watches a certificate and key in PEM files. service names what needs them.
 func (f *Files) openCertificate(setting, service, cert, key string) *Certificate {
 	c := &Certificate{cert: cert, key: key}
-	f.watch(&watcher{setting: setting, files: []string{cert, key}, load: c.load, effect: func() (policy.Severity, string) {
+	f.watch(&watcher{setting: setting, files: []string{cert, key}, load: c.load, effect: func() (*alarm.Kind, string) {
 		if c.Current() == nil {
-			return policy.SeverityCritical, "this node does not serve " + service
+			return alarm.FileBroken, "this node does not serve " + service
 		}
-		return policy.SeverityWarning, "this node would not serve " + service + " after a restart"
+		return alarm.FileBroken.Mild(), "this node would not serve " + service + " after a restart"
 	}})
 
 	if c.Current() != nil && time.Now().After(c.expires()) {

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stops"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -213,7 +214,7 @@ func (svc *Service) withholding(replies []rpc.Reply[rpc.StatusReply]) (labels []
 // addAlarms adds the alarms and notes to a status that is otherwise complete.
 func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found survey, brief bool) {
 	if svc.Members.IsRemoved() { // the others refuse it, so it knows nothing about them
-		c.Amiss.RaiseCritical("node-removed", "%s: %s", c.Node, c.Problem)
+		alarm.NodeRemoved.Raise(&c.Amiss, "%s: %s", c.Node, c.Problem)
 		return
 	}
 
@@ -258,14 +259,14 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 	dnssec.AddAlarms(s, &c.Amiss)
 
 	for _, text := range <-found.secondaries {
-		c.Amiss.RaiseWarning("secondary-server", "%s", text)
+		alarm.SecondaryServer.Raise(&c.Amiss, "%s", text)
 	}
 
 	alarms.AddUnresolvedHostnames(s, &c.Amiss)
 	alarms.AddClusterClock(c.Members, svc.Members.ClockAhead(), &c.Amiss)
-	for _, alarm := range c.Coded {
-		if alarm.Severity == policy.SeverityNote {
-			c.Notes = append(slices.Clip(c.Notes), alarm.Text)
+	for _, a := range c.Coded {
+		if a.Severity == policy.SeverityNote {
+			c.Notes = append(slices.Clip(c.Notes), a.Text)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -98,14 +99,14 @@ func (svc *Service) Stalls() alarms.Stalls {
 func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 	store := svc.Members.RaftStore()
 	if store == nil || svc.Members.IsRemoved() {
-		a.RaiseCritical("not-participating", "not participating in the cluster: %s", svc.Members.Problem())
+		alarm.NotParticipating.Raise(&a, "not participating in the cluster: %s", svc.Members.Problem())
 	} else if text := svc.raftProblem(); text != "" {
 		if remedy, ok := svc.Members.Remedy(); ok {
 			text += "; " + remedy
 		}
-		a.RaiseCritical("not-following", "cannot follow the cluster's changes: %s", text)
+		alarm.NotFollowing.Raise(&a, "cannot follow the cluster's changes: %s", text)
 	} else if store.Status().Unsaved {
-		a.RaiseWarning("raft-snapshot-unsaved", "cannot save a raft snapshot, so the log keeps growing; check the disk of %s", svc.Config.DataDir)
+		alarm.RaftSnapshotUnsaved.Raise(&a, "cannot save a raft snapshot, so the log keeps growing; check the disk of %s", svc.Config.DataDir)
 	}
 
 	alarms.AddEdgeSetting(&a, svc.State().Members.Ref(svc.ID()), svc.EdgeSetting)
@@ -120,13 +121,13 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 	stalls.Add(&a)
 	alarms.AddCrashLoop(&a, svc.Crashes)
 	if _, _, err := svc.Journal.Durable(); err != nil {
-		a.RaiseCritical("journal-unwritable", "the journal (this node's copy of the cluster's data on disk) cannot be written, so a restart while no other node is reachable would serve older data: %v", err)
+		alarm.JournalUnwritable.Raise(&a, "the journal (this node's copy of the cluster's data on disk) cannot be written, so a restart while no other node is reachable would serve older data: %v", err)
 	}
 	if _, _, err := svc.Publisher.Position(); err != nil {
-		a.RaiseCritical("compile-failed", "the cluster's newest data cannot be compiled into DNS answers, so this node serves older answers: %v", err)
+		alarm.CompileFailed.Raise(&a, "the cluster's newest data cannot be compiled into DNS answers, so this node serves older answers: %v", err)
 	}
 	if err := svc.DNS.CheckSigning(); err != nil && !svc.Config.Witness {
-		a.RaiseCritical("signing-failed", "cannot sign answers, so validating resolvers get SERVFAIL from this node: %v", err)
+		alarm.SigningFailed.Raise(&a, "cannot sign answers, so validating resolvers get SERVFAIL from this node: %v", err)
 	}
 
 	svc.addBehindAlarm(&a) // after its possible causes, because the status shows only the first few alarms
@@ -157,16 +158,16 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 	}
 
 	for _, text := range svc.BreakGlass.Warnings() {
-		a.RaiseWarning("break-glass", "%s", text)
+		alarm.BreakGlass.Raise(&a, "%s", text)
 	}
 	if snap := svc.Publisher.Snapshot(); snap != nil && len(svc.BreakGlass.Controls()) > 0 {
 		alarms.AddBreakGlassOutage(&a, assess.Of(snap, svc.Clock.Now(snap.State)).SteeringOutages())
 	}
 	for _, text := range svc.Backups.Warnings() {
-		a.RaiseWarning("backup", "%s", text)
+		alarm.Backup.Raise(&a, "%s", text)
 	}
 	for _, text := range svc.ACME.Warnings() {
-		a.RaiseWarning("acme", "%s", text)
+		alarm.ACME.Raise(&a, "%s", text)
 	}
 	return a
 }
@@ -208,5 +209,5 @@ func (svc *Service) addBehindAlarm(a *policy.Alarms) {
 		cause = fmt.Sprintf("the leader, %s, does not reach it; check that its cluster port, %s, accepts connections", leader, svc.Config.Cluster.Advertise)
 	}
 
-	a.RaiseCritical("node-behind", "has been behind the cluster for %s, so %s: %s", units.Duration(d.Round(time.Second)).Brief(), effect, cause)
+	alarm.NodeBehind.Raise(a, "has been behind the cluster for %s, so %s: %s", units.Duration(d.Round(time.Second)).Brief(), effect, cause)
 }

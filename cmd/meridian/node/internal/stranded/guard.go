@@ -7,7 +7,6 @@ import (
 	"context"
 	"log/slog"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
@@ -69,12 +69,12 @@ type sighting struct {
 
 // isBehind reports whether the node says that it is behind the cluster.
 func (v *sighting) isBehind() bool {
-	return slices.ContainsFunc(v.All(), func(a policy.Alarm) bool { return a.Code == "node-behind" })
+	return alarm.NodeBehind.In(v.All())
 }
 
 // cannotWrite reports whether the node says that it cannot store changes, in its journal or in Raft's log.
 func (v *sighting) cannotWrite() bool {
-	return slices.ContainsFunc(v.All(), func(a policy.Alarm) bool { return a.Code == "journal-unwritable" || a.Code == "not-following" })
+	return alarm.JournalUnwritable.In(v.All()) || alarm.NotFollowing.In(v.All())
 }
 
 // isLed reports whether the node has a leader. An earlier release does not say, but is soon behind without one.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
@@ -38,12 +39,12 @@ func AddExpiredSignatures(s *policy.State, now time.Time, a *policy.Alarms) {
 		if text := edition.ExpiredSignatures(s, f, now); text != "" {
 			count++
 			if count <= maxAlarms {
-				a.RaiseCritical("signatures-expired", "%s", text)
+				alarm.SignaturesExpired.Raise(a, "%s", text)
 			}
 		}
 	}
 
 	if count > maxAlarms {
-		a.RaiseWarning("signatures-expired", "signatures have expired in %d secondary zones in total; see meridian zone secondary status", count)
+		alarm.SignaturesExpired.Mild().Raise(a, "signatures have expired in %d secondary zones in total; see meridian zone secondary status", count)
 	}
 }

@@ -3,6 +3,7 @@ package vantage
 import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/resolver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -11,6 +12,6 @@ func AddOwnAlarms(a *policy.Alarms, prober *probes.Prober, references *probes.Re
 	prober.AddAlarms(a)
 	references.AddNotes(a)
 	for _, server := range resolver.System.Silent() {
-		a.RaiseNote("system-resolver-silent", "the resolver %s, which finds other nodes and receivers, does not answer; repair it, or replace it in /etc/resolv.conf", server)
+		alarm.SystemResolverSilent.Raise(a, "the resolver %s, which finds other nodes and receivers, does not answer; repair it, or replace it in /etc/resolv.conf", server)
 	}
 }

@@ -2,6 +2,7 @@ package vantage
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
@@ -27,7 +28,7 @@ func (v *Vantage) FailureTolerance(present func(id string) bool) *policy.Failure
 func (v *Vantage) AddStalledAlarms(s *policy.State, a *policy.Alarms) {
 	list := v.servedChecks(s)
 	for _, name := range health.StalledMonitors(list.Checks, v.Reports.Opinions(s, list), list.Rule(true)) {
-		a.RaiseCritical("quorum-unreachable", `monitor %s cannot mark endpoints down: its "quorum" setting requires more nodes or agents to agree on a failure than are still probing; bring the others back, or relax that setting`, name)
+		alarm.QuorumUnreachable.Raise(a, `monitor %s cannot mark endpoints down: its "quorum" setting requires more nodes or agents to agree on a failure than are still probing; bring the others back, or relax that setting`, name)
 	}
 }
 

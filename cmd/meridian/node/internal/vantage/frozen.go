@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
@@ -110,6 +111,6 @@ func (v *Vantage) AddFrozenAlarm(a *policy.Alarms) {
 	}
 
 	example := policy.EndpointPath(slices.Min(slices.Collect(maps.Keys(frozen))))
-	a.RaiseCritical("verdict-frozen", "too few nodes and agents can probe %s, so it stays in the answers even if it fails; "+
+	alarm.VerdictFrozen.Raise(a, "too few nodes and agents can probe %s, so it stays in the answers even if it fails; "+
 		"to see why, run: meridian get health %s", example, example)
 }

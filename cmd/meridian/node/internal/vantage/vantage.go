@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
@@ -217,7 +218,7 @@ func AddUnprobedWarning(a *policy.Alarms, s *policy.State, list *CheckList, opin
 		}
 		if v, _ := s.Verdicts.Get(list.Checks[at].ID); v.Status == policy.Unknown {
 			endpoint := policy.EndpointPath(list.Checks[at].Endpoint)
-			a.RaiseWarning("cannot-probe", "cannot probe %s, so its health is unknown; to see why, run: meridian get health %s", endpoint, endpoint)
+			alarm.CannotProbe.Raise(a, "cannot probe %s, so its health is unknown; to see why, run: meridian get health %s", endpoint, endpoint)
 			return // one example is enough
 		}
 	}
