@@ -100,20 +100,29 @@ func (i *instance) currentLeadership() leadership {
 }
 
 // watchDivergence compares this node with each new leader once, until ctx is done. It stops Raft if they have diverged.
+// A leader that opens a stream counts as new: it may have been restored, and have won the same term again unnoticed.
 func (s *Store) watchDivergence(ctx context.Context, inst *instance) {
 	retry := time.NewTicker(compareRetry)
 	defer retry.Stop()
 
+	published, stop := s.holder.watch()
+	defer stop()
+
 	// The entry must be from before the leader's first. If two histories used the same term, Raft appends one to the other.
 	applied := inst.fsm.last.Load()
 	var agreed leadership
+	var agreedStreams uint64
 
 	for {
 		changed := s.changed.wait()
 		latest := inst.fsm.last.Load()
-		leader := inst.currentLeadership()
-		if leader.id == "" || leader == agreed || s.compareWith(ctx, inst, leader, applied) {
-			applied, agreed = latest, leader
+		leader, streams := inst.currentLeadership(), inst.streams.Load()
+		known := leader == agreed && streams == agreedStreams
+
+		var advanced <-chan struct{} // nil while a comparison is due, which must not be repeated for each entry
+		if leader.id == "" || known || s.compareWith(ctx, inst, leader, applied) {
+			applied, agreed, agreedStreams = latest, leader, streams
+			advanced = published
 		}
 
 		select {
@@ -121,6 +130,7 @@ func (s *Store) watchDivergence(ctx context.Context, inst *instance) {
 			s.compareWith(ctx, inst, earlier, applied)
 			inst.screen.admitted.Store(&earlier)
 		case <-changed:
+		case <-advanced:
 		case <-retry.C:
 		case <-ctx.Done():
 			return

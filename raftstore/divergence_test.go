@@ -272,3 +272,39 @@ func TestEntryBelowSnapshotMustMatchState(t *testing.T) {
 		}
 	}
 }
+
+// The only voter is restored, and leads in the same term again, before its nonvoter has missed it.
+func TestRestoredLeaderInTheSameTerm(t *testing.T) {
+	t.Parallel()
+	for name, kept := range map[string]int{"shorter log": 1, "longer log": 10} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := newCluster(t, 1, steadyLeader)
+			voter, edge := c.nodes[0], c.addNonvoter()
+			voter.write("common")
+			c.awaitConvergence()
+			halt(c.nodes...)
+
+			saved := voter.cfg
+			saved.Dir = filepath.Join(t.TempDir(), "snapshot")
+			if err := os.CopyFS(saved.Dir, os.DirFS(voter.cfg.Dir)); err != nil {
+				t.Fatal(err)
+			}
+
+			edge.cfg.HeartbeatTimeout, edge.cfg.ElectionTimeout = time.Hour, time.Hour
+			edge.start()
+			c.play(history{100, 5}, "lost", voter)
+			c.awaitConvergence()
+			term := voter.store.Status().Term
+
+			halt(voter)
+
+			voter.cfg = saved
+			c.play(history{term - 1, kept}, "kept", voter)
+			if got := voter.store.Status().Term; got != term {
+				t.Fatalf("the restored voter leads in term %d, want %d", got, term)
+			}
+			edge.awaitDivergence()
+		})
+	}
+}

@@ -30,10 +30,11 @@ func (s *Store) Intake() Intake {
 	}
 }
 
-// countingLayer counts the bytes of the large messages that other nodes send. On a slow link, one may take minutes.
+// countingLayer counts the streams that other nodes open, and the bytes of their large messages. On a slow link, one
+// may take minutes.
 type countingLayer struct {
 	*streamLayer
-	bulk *atomic.Uint64
+	streams, bulk *atomic.Uint64
 }
 
 // Accept returns the next stream from another node.
@@ -42,6 +43,8 @@ func (l countingLayer) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	l.streams.Add(1)
 	return &countingConn{Conn: conn, bulk: l.bulk}, nil
 }
 

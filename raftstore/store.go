@@ -152,6 +152,7 @@ type instance struct {
 	ended           chan struct{} // closed when the instance stops, to release waiting calls
 	barrierWanted   chan struct{} // requests a barrier after commits
 	inFlight        atomic.Int64
+	streams         atomic.Uint64  // how many other nodes have opened
 	termRefused     atomic.Bool    // the first barrier of this term is refused because of a handover
 	reloading       sync.Mutex     // held from reading Raft's reloadable configuration to writing it
 	group           sync.WaitGroup // the goroutines started by runInstance and its tasks
@@ -333,7 +334,7 @@ func (s *Store) newTransport(inst *instance) raft.Transport {
 
 	t := &transport{
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream:  countingLayer{newStreamLayer(s.cfg.Streams, s.cfg.LocalAddr), &s.bulkBytes},
+			Stream:  countingLayer{newStreamLayer(s.cfg.Streams, s.cfg.LocalAddr), &inst.streams, &s.bulkBytes},
 			MaxPool: poolSize,
 			Timeout: ioTimeout,
 			Logger:  s.raftLogger,
