@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -341,7 +342,7 @@ func (l *noticeList) addMembers(old, next *policy.State) {
 	}
 
 	for id, m := range old.Members.All {
-		if !next.Members.Has(id) {
+		if !next.Members.Has(id) && !strings.HasPrefix(m.Node, change.ReplacedLabelPrefix) { // that one has only a new ID
 			l.notices = append(l.notices, removal(next, memberKey+m.Node))
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/change"
 )
 
 const (
@@ -101,7 +102,12 @@ func (w *Watcher) watchProblems(ctx context.Context) {
 // from when it was first expected. Just after a gap it returns none: if this node was cut off, the others only seem silent.
 func (w *Watcher) lostMembers() map[string]time.Duration {
 	lost := map[string]time.Duration{}
-	for id, m := range w.State().Members.Refs {
+	s := w.State()
+	for id, m := range s.Members.Refs {
+		if next, ok := strings.CutPrefix(m.Node, change.ReplacedLabelPrefix); ok && s.Members.Has(next) {
+			continue // it has rejoined, and counts under its new ID
+		}
+
 		silent := w.Vantage.Reports.Silence(id)
 		if id != w.Peers.Self() && !m.Edge && silent > alarms.MemberLostAfter && w.Leaders.LedFor() >= rpc.SilentAfter {
 			lost[m.Node] = silent
