@@ -69,3 +69,8 @@ func (n *Notifier) Lead(ctx context.Context, changed func() <-chan struct{}) {
 func DescribeControlEnd(s *policy.State, c policy.Control) (text string, ok bool) {
 	return wording.ControlEnd(s, c)
 }
+
+// Deprecated: Use [Notifier.CallUntilDone].
+func (n *Notifier) Call(ctx context.Context, call notification.WebhookCall) (code int, err error) {
+	return n.CallUntilDone(ctx, call, func(int, error) {})
+}

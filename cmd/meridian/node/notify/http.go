@@ -33,10 +33,20 @@ func (n *Notifier) post(ctx context.Context, r *notification.Receiver, m message
 
 // request makes an HTTP request, and returns up to limit bytes of the reply.
 func (n *Notifier) request(ctx context.Context, method string, m message, limit int64) ([]byte, attempt) {
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
 
-	var connected atomic.Bool
+	var connected, answered atomic.Bool
+	timer := time.AfterFunc(attemptTimeout, func() {
+		switch {
+		case !m.mayTakeLong || answered.Load():
+			cancel(context.DeadlineExceeded)
+		case !connected.Load():
+			cancel(errNoConnection)
+		}
+	})
+	defer timer.Stop()
+
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
 
 	req, err := http.NewRequestWithContext(ctx, method, m.url, bytes.NewReader(m.body))
@@ -50,6 +60,11 @@ func (n *Notifier) request(ctx context.Context, method string, m message, limit 
 		return nil, attempt{connected: connected.Load(), err: err}
 	}
 	defer res.Body.Close()
+
+	if m.mayTakeLong {
+		answered.Store(true)
+		timer.Reset(attemptTimeout)
+	}
 
 	a := attempt{connected: true, code: res.StatusCode}
 	body, _ := io.ReadAll(io.LimitReader(res.Body, limit))

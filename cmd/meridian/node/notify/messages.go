@@ -28,6 +28,8 @@ type message struct {
 	url    string
 	header http.Header
 	body   []byte
+
+	mayTakeLong bool // once connected, the wait for the response has no limit of its own
 }
 
 // buildMessages encodes notices in a receiver's format.

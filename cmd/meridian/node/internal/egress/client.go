@@ -18,7 +18,23 @@ import (
 const (
 	connectTimeout = 10 * time.Second
 	maxHeaderBytes = 64 << 10
+
+	// A peer that has acknowledged nothing for silenceLimit has vanished. That may be the only end of a long request.
+	silenceLimit  = 25 * time.Second
+	probeInterval = 5 * time.Second
 )
+
+// newDialer returns a dialer whose connections fail once the peer has vanished. permit is called with each address.
+func newDialer(permit func(address string) error) *net.Dialer {
+	return &net.Dialer{
+		Timeout:         connectTimeout,
+		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: probeInterval, Interval: probeInterval, Count: int(silenceLimit/probeInterval) - 1},
+		Control: func(_, address string, conn syscall.RawConn) error {
+			limitRetransmission(conn)
+			return permit(address)
+		},
+	}
+}
 
 // A Client connects only to permitted addresses.
 type Client struct {
@@ -29,13 +45,13 @@ type Client struct {
 
 // dialer returns a dialer for direct connections. The protocol's name is for errors.
 func (c Client) dialer(protocol string, encrypted bool) *net.Dialer {
-	return &net.Dialer{Timeout: connectTimeout, ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
+	return newDialer(func(address string) error {
 		to, err := netip.ParseAddrPort(address)
 		if err != nil {
 			return errors.New("refused: the destination is not an IP address")
 		}
 		return c.permit(to, protocol, encrypted)
-	}}
+	})
 }
 
 // dialUntil returns a function that connects with d, and fails if request has ended by then. A caller that gives up just
@@ -82,7 +98,7 @@ func (c Client) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 
-	transport.DialContext = dialUntil(req.Context(), new(net.Dialer))
+	transport.DialContext = dialUntil(req.Context(), newDialer(func(string) error { return nil }))
 	transport.Proxy = http.ProxyURL(proxy)
 	transport.OnProxyConnectResponse = checkTunnel
 	return transport.RoundTrip(req)
