@@ -95,6 +95,10 @@ type DrillStepRun struct {
 	Retries      int  `json:"retries,omitempty"`      // how often an operator has retried it
 	Forced       bool `json:"forced,omitempty"`       // it drains at once, even if no other server works
 	MayHaveActed bool `json:"mayHaveActed,omitempty"` // a failed call of its webhook may have had an effect
+
+	// These need feature.RealRuns.
+	Awaits   string `json:"awaits,omitempty"`   // what it waits for, while it runs but has stalled
+	ForcedBy string `json:"forcedBy,omitempty"` // the actor who set Forced
 }
 
 // The states of a step. A step that has not started has the state "".

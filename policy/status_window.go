@@ -295,6 +295,7 @@ type NodeDeparture struct {
 	ClosesAt    time.Time `json:"closesAt"`
 	LastAnswer  time.Time `json:"lastAnswerAt,omitzero"`
 	Stopped     string    `json:"stopped,omitempty"` // as in NodeWindow
+	MovedAt     time.Time `json:"-"`                 // when the node moved its writers, if it followed a promotion ahead of the leader
 }
 
 // Departures holds the departures that the reachable nodes reported, newest first.

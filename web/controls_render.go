@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/status"
@@ -24,6 +25,7 @@ func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 		a.Phase = "in-force"
 	}
 
+	a.LiftWarnings = drill.LiftWarnings(s.cfg.Node.State(), &v)
 	a.Source = api.ControlSource(v.Source)
 	if v.Source == policy.ByOperator {
 		a.Source = "operator"

@@ -213,6 +213,7 @@ func (s *server) reportForDisplay(state *policy.State, v policy.EvacuationReport
 
 	for i := range v.Steps {
 		v.Steps[i].Problem = s.displayRun(v.Steps[i].Problem)
+		v.Steps[i].ForcedBy = s.displayName(v.Steps[i].ForcedBy)
 	}
 
 	for i := range v.Timeline {

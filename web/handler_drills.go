@@ -186,10 +186,11 @@ func (s *server) renderSteps(steps []policy.DrillStepRun) []api.DrillStepRun {
 			Name: st.Name, Kind: api.DrillStepRunKind(st.Kind), Text: stepText(st), Group: st.Group, Phase: st.Phase, State: api.DrillStepRunState(cmp.Or(st.State, "waiting")),
 			StartedAt: clockTime(st.StartedAt), EndedAt: clockTime(st.EndedAt), Controls: st.Controls, Code: st.Code, Unreachable: st.Nodes, Problem: s.displayRun(st.Problem),
 			ProblemCode: st.Why.GetCode(), Approvals: st.ApprovalsNeeded,
-			Paused: st.Paused, Retries: st.Retries, MayHaveActed: st.MayHaveActed,
+			Paused: st.Paused, Retries: st.Retries, MayHaveActed: st.MayHaveActed, ForcedBy: s.displayName(st.ForcedBy),
 		}
 
 		if st.State == policy.StepRunning {
+			v.Stalled = st.Awaits != ""
 			v.Until = clockTime(st.Until)
 			if st.Until == 0 && st.Timeout > 0 {
 				v.Until = clockTime(st.StartedAt + int64(st.Timeout))

@@ -87,21 +87,26 @@ func (s *server) PreviewFailover(c *gin.Context, name string) {
 		err = change.CheckProposal(state, change.StartFailover{Plan: name})
 	}
 
-	var comparison *snapshot.Comparison
+	var preview change.FailoverPreview
 	if err == nil {
 		r.Actor, r.Person = c.GetString(actorKey), callerOf(c).person
-		comparison, err = s.compare(state, drill.FailedOver(state, &r), s.demand(ctx, false))
+		preview, err = change.PreviewFailover(state, r)
+	}
+
+	var comparison *snapshot.Comparison
+	if err == nil {
+		comparison, err = s.compare(state, preview.After, s.demand(ctx, false))
 	}
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
 
-	checks := s.failoverChecks(ctx, state, &r)
+	checks := append(preview.Warnings, s.failoverChecks(ctx, state, &r)...)
 	out := api.Preflight{Plan: name, Steps: s.renderSteps(r.Steps), Checks: s.renderChecks(checks)}
 	out.Ok = !slices.ContainsFunc(checks, func(v policy.DrillCheck) bool { return v.Result == policy.CheckFail })
 	for i := range r.Steps {
-		out.Steps[i].Effect = drill.StepEffect(state, &r.Steps[i])
+		out.Steps[i].Effect = s.displayRun(preview.Effects[i])
 	}
 
 	effects, _ := comparison.Effects()

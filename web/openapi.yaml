@@ -1611,8 +1611,8 @@ paths:
     post:
       operationId: skipDrillStep
       tags: [drills]
-      summary: Skip the step at which a real failover is paused
-      description: The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a running step that only waits.
+      summary: Skip a step of a real failover
+      description: The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a step that is running. A call of its webhook may then still act.
       parameters:
         - {name: step, in: query, description: 'The name of the step. Required if several are paused.', schema: {type: string}}
         - {$ref: '#/components/parameters/Idempotency-Key'}
@@ -6309,6 +6309,7 @@ components:
           description: |-
             Wait for a condition.
             `up:pool/NAME` holds if more than half of the target is up, and also takes a region or an endpoint.
+            A real failover leaves out the servers that it drains and that are down, if there are others.
             `signal:NAME` holds if that signal is up.
           examples: ['up:pool/web-eu']
         wait: {type: string, description: 'Wait this long, 1s to 24h.', examples: [5m]}
@@ -6316,7 +6317,7 @@ components:
         timeout:
           type: string
           description: |-
-            The time after which the step fails, 1s to 24h.
+            The time after which the step fails, 1s to 24h. One call of a webhook can last that long.
             The default is 15m for `webhook`, `waitFor` and `untilBelow`, and twice the detection time plus 75s for `outage`.
             Other steps have no limit by default.
           examples: [10m]
@@ -6337,7 +6338,7 @@ components:
             Ask Patroni to promote a replica.
             Meridian chooses the one with the highest `failover_priority`, among the synchronous or quorum standbys if there are any, and never one with `nofailover` or priority 0.
         webhook: {$ref: '#/components/schemas/DrillWebhook', x-go-type: '*DrillWebhook', description: 'Call a webhook of your own that promotes a server. Its default body has the fields `pool`, `from`, `to`, `control`, `actor` and `reason`.'}
-        timeout: {$ref: '#/components/schemas/Duration', description: 'How long to wait for a new primary: 5s to 1h, 60s by default.'}
+        timeout: {$ref: '#/components/schemas/Duration', description: 'How long to wait for the response, and for a new primary: 5s to 1h, 60s by default.'}
       examples: [{"patroni": {}, "timeout": "60s"}]
     PatroniSwitchover:
       type: object
@@ -6448,7 +6449,7 @@ components:
         ok: {type: boolean, description: No check failed.}
         checks: {type: array, items: {$ref: '#/components/schemas/DrillCheck'}, description: The preflight results.}
         steps: {type: array, items: {$ref: '#/components/schemas/DrillStepRun'}, description: The planned steps.}
-        effects: {type: array, items: {$ref: '#/components/schemas/Effect'}, description: 'For a real failover: the effect of all its drains on answers, for the 100 services that matter most.'}
+        effects: {type: array, items: {$ref: '#/components/schemas/Effect'}, description: 'For a real failover: the effect of all its drains and switchovers on answers, for the 100 services that matter most.'}
       examples: [{"plan": "weekly", "ok": true, "checks": [], "steps": []}]
     DrillNote:
       type: object
@@ -6476,8 +6477,10 @@ components:
         until: {type: string, format: date-time, description: 'When the step will finish or time out, if known.'}
         paused: {type: boolean, description: 'The step has failed, and its real failover waits for a retry, a skip or an abort.'}
         retries: {type: integer, description: How often an operator has retried it.}
-        mayHaveActed: {type: boolean, description: 'In a real failover: a failed call of its webhook may have had an effect.'}
-        effect: {type: string, description: 'In the preview of a real failover: what the step would do now.'}
+        mayHaveActed: {type: boolean, description: 'In a real failover: a call of its webhook that failed or was skipped may have had an effect.'}
+        forcedBy: {type: string, description: 'Who forced the drain, with `retry --force`.'}
+        stalled: {type: boolean, description: 'It runs, but has made no progress for a minute. A wait that the plan asks for is progress. Needs feature level 19.'}
+        effect: {type: string, description: 'In the preview of a real failover: what the step would do now, with the switchovers that it would ask for.'}
         waitingFor: {type: string, description: 'What a running step waits for, in words. Lists of drills leave it out.', examples: [cached answers to expire]}
         controls: {type: array, items: {type: string}, description: 'The IDs of the step''s controls, including those already lifted by a restore.'}
         approvedBy: {type: array, items: {type: string}, description: Who approved it.}
@@ -6485,7 +6488,7 @@ components:
         approvedByNames: {type: array, items: {type: string}, description: 'The same list as `approvedBy`, with token names in place of token IDs.'}
         code: {type: integer, description: 'The HTTP status returned by the webhook, if any.'}
         unreachable: {type: array, items: {type: string}, description: Nodes that were unreachable when the TTL window closed. They may still serve old answers.}
-        problem: {type: string, description: Why it failed.}
+        problem: {type: string, description: 'Why it failed. While it runs, why its ramp is paused, or the last call of its webhook failed.'}
         problemCode: {type: string, description: 'A stable code for `problem`. Absent if that was stored below feature level 12.', examples: [timeout]}
       examples: [{"name": "drain", "kind": "drain", "group": 2, "phase": "draining", "state": "done"}]
     Drill:
@@ -6502,7 +6505,7 @@ components:
         practice: {type: boolean, description: 'This is a practice run, which changes nothing.'}
         real: {type: boolean, description: 'This is a real failover. Only such a run can be paused, and its drains outlast it.'}
         drains: {type: array, items: {type: string}, description: 'For a real failover: the IDs of its drains that have not been lifted.'}
-        next: {type: array, items: {type: string}, description: 'For a real failover that is paused or has ended: what an operator can do now, in sentences.'}
+        next: {type: array, items: {type: string}, description: 'For a real failover that has stalled, is paused or has ended: what an operator can do now, in sentences.'}
         phase: {type: string, enum: [waiting-approval, preflight, lowering, draining, window, holding, running, paused, restoring, recovering, done, aborted, failed, skipped, expired], description: 'The current phase. In done and the phases listed after it, the run has ended, and all effects of a drill are lifted. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.'}
         over: {type: boolean, description: The run has ended.}
         finished: {type: boolean, x-omitempty: false, x-omitzero: false, description: 'The run has ended and its result is known, which can take some seconds longer. Its report can now be read, unless the run was skipped.'}
@@ -6622,7 +6625,7 @@ components:
       required: [at, kind, text]
       properties:
         at: {type: string, format: date-time, description: When it happened.}
-        kind: {type: string, description: 'change (a revision just before), probe (the first failed one), verdict, relapse (a verdict on something that had recovered), effect (what became of clients), answers (the nodes stopped returning the servers), caches (the TTL window closed), operator, node (one was lost, or returned), recovery, end, or omitted (stands for the events that did not fit).'}
+        kind: {type: string, description: 'change (a revision just before), probe (the first failed one), verdict, relapse (a verdict on something that had recovered), effect (what became of clients), answers (the nodes stopped returning the servers), caches (the TTL window closed), operator, failover (a step or the end of a real failover), node (one was lost, or returned), recovery, end, or omitted (stands for the events that did not fit).'}
         text: {type: string, description: 'One sentence, without the time.'}
         state: {type: string, description: 'For an effect, the state of its services.'}
         targets: {type: array, items: {type: string}, description: 'The first 10 objects that it is about, such as endpoint/web/a, pool/web or service/www.example.com.'}
@@ -7221,6 +7224,7 @@ components:
         verdict: {$ref: '#/components/schemas/DrainVerdict', x-go-type: '*DrainVerdict'}
         window: {$ref: '#/components/schemas/Window'}
         handovers: {type: array, items: {$ref: '#/components/schemas/Handover'}, description: Drained primaries that have not been replaced yet.}
+        liftWarnings: {type: array, items: {type: string}, description: 'For the drain of a real failover: what to check before lifting it, with the databases under it that claim to be a primary, lag or are down.'}
       examples: [{"id": "c17", "target": "region/us-east", "action": "drain", "reason": "maintenance", "actor": "0a1b2c3d", "createdAt": "2026-01-02T03:04:05Z", "phase": "in-force", "window": {"state": "drained", "publishedAt": "2026-01-02T03:04:06Z", "nodes": [{"node": "ns1", "id": "6f1c", "reachable": true, "publishedAt": "2026-01-02T03:04:05Z"}]}}]
     RampPlan:
       type: object
@@ -9272,7 +9276,7 @@ components:
         command: {type: string, description: The command for that step.}
         revision: {type: integer, format: uint64, description: The revision that `command` undoes.}
         plan: {type: string, description: 'A stored plan that covers the failed target, and has steps beyond draining.'}
-        planText: {type: string, description: 'A sentence that names `plan`, and says when it last met its target.'}
+        planText: {type: string, description: 'What to know about the plan that covers the failure, such as when it last met its target. If it has run for this outage, or the writers have moved without it, this says so and `plan` is absent.'}
         manual: {type: string, description: The path of the manual's page on this node., examples: ['/docs/operate/troubleshooting#a-server-is-down']}
       examples: [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are sent to eu-central", "cause": "connection refused", "services": ["www.example.com"], "serviceCount": 1, "destinations": ["eu-central"], "next": "Repair it", "manual": "/docs/operate/troubleshooting#a-server-is-down"}]
     StatusWork:
@@ -9288,6 +9292,7 @@ components:
         since: {type: string, format: date-time, description: When it started or will start.}
         expiresAt: {type: string, format: date-time, description: When a control ends by itself.}
         command: {type: string, description: The command that ends it.}
+        stall: {type: string, description: 'If steps of a run have made no progress for a minute: what each waits for, and in a real failover, the command that skips it.'}
       examples: [{"kind": "drain", "id": "c17", "target": "region/us-east", "summary": "us-east is drained", "detail": "by ci 3 days ago, with no end: kernel upgrade", "since": "2026-01-02T03:04:05Z", "command": "meridian undrain region/us-east"}]
     StatusCluster:
       type: object

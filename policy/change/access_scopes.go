@@ -97,7 +97,7 @@ var scopeRules = map[string]scopeRule{
 	"oidc.put": unscopedOnly, "notified.put": unscopedOnly, "failing.put": unscopedOnly, "switch.put": unscopedOnly, "switch.delete": unscopedOnly,
 	"drill.start": unscopedOnly, "drill.step": unscopedOnly, "drill.result": unscopedOnly, "drill.approve": unscopedOnly, "drill.abort": unscopedOnly,
 	"failover.start": unscopedOnly, "failover.retry": unscopedOnly, "failover.skip": unscopedOnly,
-	"drill.outage": unscopedOnly, "drill.detect": unscopedOnly, "drill.judge": unscopedOnly,
+	"drill.outage": unscopedOnly, "drill.detect": unscopedOnly, "drill.judge": unscopedOnly, "drill.progress": unscopedOnly,
 	"drill.schedule": unscopedOnly, "report.put": unscopedOnly, "weights.record": unscopedOnly,
 	"draft.put": unscopedOnly, "draft.review": unscopedOnly, "draft.publish": unscopedOnly, "draft.close": unscopedOnly, "canary.start": unscopedOnly, "canary.end": unscopedOnly,
 	"state.restore": unscopedOnly, "incidents.put": unscopedOnly, "resolutions.record": unscopedOnly, "primaries.step": unscopedOnly, "switchover.failed": unscopedOnly,

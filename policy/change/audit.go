@@ -22,7 +22,7 @@ var unaudited = map[string]bool{
 	"cookies.roll": true, "stage.chunk": true, "session.put": true, "session.copy": true, "session.touch": true, "session.delete": true, // anyone can create many, and they change no answers
 	"notified.put": true, "drill.schedule": true, "report.put": true, "resolutions.record": true, "shedding.step": true, "beacons.record": true, "weights.record": true,
 	"logs.remember": true, "drill.detect": true, "token.touch": true, "failing.put": true, "entries.record": true, "promotions.adopt": true,
-	"member.key": true, "rekey.reseal": true,
+	"member.key": true, "rekey.reseal": true, "drill.progress": true,
 }
 
 // auditOnly lists the kinds of change that get an entry in the audit log although they edit nothing that it covers.

@@ -78,7 +78,7 @@ var nonConfigTables = []auditTable{
 		return v
 	}),
 	treeTable("drill/", func(s *policy.State) *cowtree.Tree[policy.Drill] { return s.Drills }, func(r policy.Drill) any {
-		return auditedDrill{r.ID, r.Plan.Name, r.Phase, r.Actor, r.Reason, r.Practice, r.Code, r.Decision().Problem, r.Why, r.Real}
+		return auditedDrill{r.ID, r.Plan.Name, r.Phase, r.Actor, r.Reason, r.Practice, r.Code, r.Decision().Problem, r.Why, r.Real, forcedDrains(&r)}
 	}),
 	treeTable("secret/", func(s *policy.State) *cowtree.Tree[secrets.Secret] { return s.Secrets }, auditedSecret),
 	oidcTable,

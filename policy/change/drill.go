@@ -82,6 +82,7 @@ type auditedDrill struct {
 	Problem  string         `json:"problem,omitempty"`
 	Why      *policy.Reason `json:"why,omitempty"`
 	Real     bool           `json:"real,omitempty"`
+	Forced   []string       `json:"forced,omitempty"` // see forcedDrains
 }
 
 // missedAfter is how late a scheduled run may start before it counts as missed.
@@ -343,6 +344,9 @@ func (b AbortDrill) apply(tx *txn) error {
 	problem := message.Coded(drill.CodeOperator, "aborted by %s", tx.change.Actor)
 	if why := strings.TrimSpace(tx.change.Reason); why != "" {
 		problem = message.Coded(drill.CodeOperator, "aborted by %s: %s", tx.change.Actor, why)
+	}
+	if tx.Feature >= feature.Codes { // below it, warnings are hashed
+		tx.outcome.Warnings = append(tx.outcome.Warnings, drill.CallsInFlight(r.Steps...)...)
 	}
 	return tx.applyDrillTransition(r, drill.AbortWithMessage(tx.State, r, tx.Clock, problem))
 }

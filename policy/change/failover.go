@@ -117,3 +117,14 @@ func (tx *txn) resumeFailover(b Body, id string, d drill.Decision) error {
 func (tx *txn) isFailoverDrain(id string) bool {
 	return tx.failingOver || drill.IsFailoverDrain(tx.State, id)
 }
+
+// forcedDrains lists the drains of a run that an operator has forced. The audit log shows who did so as the actor of the
+// entry that adds one.
+func forcedDrains(r *policy.Drill) (list []string) {
+	for i := range r.Steps {
+		if st := &r.Steps[i]; st.ForcedBy != "" {
+			list = append(list, fmt.Sprintf("%s (attempt %d)", strings.Join(st.Drain, ", "), st.Retries+1))
+		}
+	}
+	return list
+}

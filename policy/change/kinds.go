@@ -144,6 +144,7 @@ var kinds = []kind{
 	{"failover.start", 1, func() Body { return new(StartFailover) }},         // from feature.Failovers
 	{"failover.retry", 1, func() Body { return new(RetryStep) }},             // likewise
 	{"failover.skip", 1, func() Body { return new(SkipStep) }},               // likewise
+	{"drill.progress", 1, func() Body { return new(NoteProgress) }},          // from feature.RealRuns
 	{"session.copy", 1, func() Body { return new(CopySession) }},             // from feature.Leavers
 	{"access.end", 1, func() Body { return new(EndAccess) }},                 // likewise
 	{"token.touch", 1, func() Body { return new(TouchToken) }},               // from feature.Nodes

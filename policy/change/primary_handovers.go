@@ -105,7 +105,10 @@ func (tx *txn) checkPrimaryDrains(before *policy.State) error {
 			continue
 		}
 
-		if o.Spec.OnDrain == policy.DrainRefuse {
+		if o.Spec.OnDrain == policy.DrainRefuse && primary.Lost != 0 && tx.Feature >= feature.Codes {
+			p.Add("", "cannot drain the database server: %s is the lost primary of pool %s, which has onDrain: refuse; run a plan with meridian failover start, or promote another server first%s",
+				primary.Endpoint, name, tx.otherPoolsAdvice(tx.Controls.Ref(now.DrainedBy(&o.Spec, primary.Endpoint))))
+		} else if o.Spec.OnDrain == policy.DrainRefuse {
 			p.Add("", "cannot drain the database server: %s is the primary of pool %s, which has onDrain: refuse to forbid that; promote another server first", primary.Endpoint, name)
 		} else if to, why := tx.Successor(&o.Spec, nil); to == "" {
 			p.Add("", "%s is the primary of pool %s, and no replica can take over: %s", primary.Endpoint, name, strings.Join(why, ", "))
@@ -116,6 +119,24 @@ func (tx *txn) checkPrimaryDrains(before *policy.State) error {
 		return nil
 	}
 	return &apierr.Error{Kind: apierr.Unsafe, Message: "the drain is refused", Problems: p}
+}
+
+// otherPoolsAdvice returns a sentence that names the pools which can be drained in place of a refused control, or "". They
+// lie wholly within its target, and have no primary.
+func (tx *txn) otherPoolsAdvice(c *policy.Control) string {
+	covered := map[string]int{}
+	var pools []string
+	for pool := range tx.CoveredEndpoints(c.Selection()) {
+		covered[pool.Name]++
+		if covered[pool.Name] == len(pool.Endpoints) && !tx.Primaries.Has(pool.Name) {
+			pools = append(pools, "pool/"+pool.Name)
+		}
+	}
+
+	if len(pools) == 0 {
+		return ""
+	}
+	return ". You can drain these now: " + message.List(pools, maxProblems)
 }
 
 // updatePrimaries determines the current database primaries of the given pools from their verdicts.

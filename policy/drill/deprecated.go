@@ -88,3 +88,51 @@ func Refused(s *policy.State, r policy.Drill, now int64, step int, problem strin
 func Skip(s *policy.State, r policy.Drill, now int64, code, problem string) policy.Drill {
 	return SkipWithMessage(s, r, now, code, message.Raw(problem))
 }
+
+// StepEffect says what a step of a real run would do if it started now.
+//
+// Deprecated: Use change.PreviewFailover, which also follows the earlier steps.
+func StepEffect(s *policy.State, st *policy.DrillStepRun) string {
+	switch st.Kind {
+	case policy.StepApproval:
+		return "waits for " + approvalsText(st.ApprovalsNeeded).String()
+	case policy.StepPreflight:
+		return "repeats the checks"
+	case policy.StepLowerTTL:
+		if len(targetsOut(s, st.LowerTTL)) > 0 {
+			return "is skipped, because its target is down or drained"
+		}
+		return "lowers TTLs, and waits for longer ones to expire"
+	case policy.StepDrain:
+		return drainEffect(s, st)
+	case policy.StepWindow:
+		return "waits for cached answers to expire"
+	case policy.StepWebhook:
+		return "calls it; Meridian cannot undo that"
+	}
+	return "waits"
+}
+
+// drainEffect is StepEffect for a drain.
+func drainEffect(s *policy.State, st *policy.DrillStepRun) string {
+	if service := strandedService(withoutDrills(s), st.Drain); service != "" {
+		return "pauses, unless clients of " + service + " have another working server by then"
+	}
+	if st.Ramp != nil && len(targetsOut(s, st.Drain)) < len(st.Drain) {
+		return "moves its clients gradually, and keeps them away"
+	}
+	return "moves its clients at once, and keeps them away"
+}
+
+// For returns the plan to run for a failure, and a sentence about it. Both are empty if there is none.
+//
+// Deprecated: Use [Suggester.Advise].
+func (g *Suggester) For(target string, services []string) (plan, text string) {
+	plan, _ = g.Advise(target, services, "")
+	for _, c := range g.plans {
+		if c.name == plan {
+			text = c.describe()
+		}
+	}
+	return plan, text
+}

@@ -117,3 +117,34 @@ func anyOperatorControl(s *policy.State, p *policy.DrillPlan) message.Text {
 
 	return message.Text{}
 }
+
+// countVerdicts returns how many of the endpoint's checks are up, how many are down, and their total.
+func (v endpoint) countVerdicts(s *policy.State) (up, down, all int) {
+	names, _ := v.pool.MonitorsOf(v.e).Names()
+	for _, name := range names {
+		all++
+		switch o, _ := s.Verdicts.Get(policy.CheckID(v.pool, v.e, name)); o.Status {
+		case policy.Up:
+			up++
+		case policy.Down:
+			if o.Standing != nil && o.Standing.Role != "" { // the server responds, but not in the role that its monitor expects
+				up++
+			} else {
+				down++
+			}
+		}
+	}
+
+	return up, down, all
+}
+
+// statusOfAllChecks is endpoint.status below feature.RealRuns, where an endpoint needs every one of its monitors.
+func (v endpoint) statusOfAllChecks(s *policy.State) policy.Status {
+	switch up, down, all := v.countVerdicts(s); {
+	case up == all:
+		return policy.Up
+	case down > 0:
+		return policy.Down
+	}
+	return policy.Unknown
+}

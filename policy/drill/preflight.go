@@ -48,6 +48,11 @@ const (
 
 	// CheckStopped is only in reports. It says on whose word a TTL window closed without a node.
 	CheckStopped = "stopped-node"
+	// checkUnmeasured is only in real failovers. It names the dead servers whose traffic a step did not wait for.
+	checkUnmeasured = "unmeasured-traffic"
+	// checkLostNodes is only in the reports of real failovers. It names the nodes of the lost site, whose clients the
+	// recovery time leaves out.
+	checkLostNodes = "lost-nodes"
 	// CheckRTO warns if resolvers could cache old answers for longer than the plan's `rto`.
 	CheckRTO = "rto"
 	// CheckAbort fails if an `abortWhen` condition is already true.
@@ -100,32 +105,6 @@ type endpoint struct {
 }
 
 func (v endpoint) id() string { return policy.EndpointID(v.pool.Name, v.e.Name) }
-
-// countVerdicts returns how many of the endpoint's checks are up, how many are down, and their total.
-func (v endpoint) countVerdicts(s *policy.State) (up, down, all int) {
-	names, _ := v.pool.MonitorsOf(v.e).Names()
-	for _, name := range names {
-		all++
-		switch o, _ := s.Verdicts.Get(policy.CheckID(v.pool, v.e, name)); o.Status {
-		case policy.Up:
-			up++
-		case policy.Down:
-			if o.Standing != nil && o.Standing.Role != "" { // the server responds, but not in the role that its monitor expects
-				up++
-			} else {
-				down++
-			}
-		}
-	}
-
-	return up, down, all
-}
-
-// up reports whether all of the endpoint's checks are up.
-func (v endpoint) up(s *policy.State) bool {
-	up, _, all := v.countVerdicts(s)
-	return up == all
-}
 
 // allEndpoints iterates over the endpoints of all pools, each with its region or nil.
 func allEndpoints(s *policy.State) iter.Seq2[endpoint, *policy.Region] {

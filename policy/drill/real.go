@@ -8,8 +8,16 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
+
+// A real run differs from a drill by four rules:
+//
+//   - It restores nothing. Its drains are ordinary ones, and its plan ends before the first restore.
+//   - Only an operator ends it. What would stop a drill adds a warning, and a step that fails pauses the run.
+//   - It does not wait for what it has given up; see [Loss] and isOut.
+//   - Every wait has a limit, and can be skipped.
 
 // RealRun returns the plan and the steps of a real failover with a stored plan, or why it cannot have one. The caller
 // adds who starts it, and when.
@@ -124,7 +132,7 @@ type Decision struct {
 
 // Resume returns the transition that carries out a decision, and any warnings for the operator.
 func Resume(s *policy.State, r policy.Drill, now int64, d Decision) (m Transition, warnings []string, err error) {
-	i, err := decidedStep(&r, d)
+	i, err := decidedStep(s, &r, d)
 	if err != nil {
 		return m, nil, err
 	}
@@ -142,32 +150,45 @@ func Resume(s *policy.State, r policy.Drill, now int64, d Decision) (m Transitio
 	case d.Force && st.Kind != policy.StepDrain:
 		return m, nil, apierr.Errorf(apierr.Invalid, "only a drain can be forced, and step %s is none; retry it without force, or skip it", st.Name)
 	case d.Skip:
+		inFlight := CallsInFlight(*st)
+		warnings = append(inFlight, undrainedText(s, st)...)
 		st.State, st.EndedAt = policy.StepSkipped, now
+		st.MayHaveActed = st.MayHaveActed || len(inFlight) > 0
 		rn.note("step-skipped", "%s skipped %s", d.Actor, st.Name)
-		warnings = undrainedText(s, st)
 	default:
 		st.State, st.Problem, st.Why = "", "", nil
 		st.EndedAt, st.Until, st.Code = 0, 0, 0
 		st.Retries++
-		st.Forced = d.Force
-		rn.note("step-retried", "%s retried %s (attempt %d)", d.Actor, st.Name, st.Retries+1)
+		st.Forced, st.ForcedBy, st.Awaits = d.Force, "", ""
 		warnings = mayHaveActedText(st)
+
+		if d.Force && s.Feature >= feature.RealRuns {
+			st.ForcedBy = d.Actor
+			rn.note("step-forced", "%s forced %s to drain at once, even if no other server works (attempt %d)", d.Actor, st.Name, st.Retries+1)
+		} else {
+			rn.note("step-retried", "%s retried %s (attempt %d)", d.Actor, st.Name, st.Retries+1)
+		}
 	}
 
 	m, _ = rn.result()
 	return m, warnings, nil
 }
 
-// waitingKinds lists the kinds of step that can be skipped while they run, because they only wait.
-var waitingKinds = []string{policy.StepLowerTTL, policy.StepWindow, policy.StepUntilBelow, policy.StepWait, policy.StepWaitFor}
+// canSkip reports whether an operator can skip a step while it runs. Only the steps that guard the run must be waited for.
+func canSkip(s *policy.State, st *policy.DrillStepRun) bool {
+	if st.Kind == policy.StepWebhook || st.Kind == policy.StepDrain {
+		return s.Feature >= feature.RealRuns
+	}
+	return st.Kind != policy.StepApproval && st.Kind != policy.StepPreflight
+}
 
 // decidedStep returns the index of the step that a decision is about.
-func decidedStep(r *policy.Drill, d Decision) (int, error) {
+func decidedStep(s *policy.State, r *policy.Drill, d Decision) (int, error) {
 	var names []string
 	found := -1
 	for i := range r.Steps {
 		st := &r.Steps[i]
-		if r.Real && d.Skip && d.Step == st.Name && st.State == policy.StepRunning && slices.Contains(waitingKinds, st.Kind) {
+		if r.Real && d.Skip && d.Step == st.Name && st.State == policy.StepRunning && canSkip(s, st) {
 			return i, nil
 		}
 
@@ -187,7 +208,7 @@ func decidedStep(r *policy.Drill, d Decision) (int, error) {
 	case !r.Real:
 		return 0, apierr.Errorf(apierr.Conflict, "%s is a drill, and only a real failover pauses; see meridian failover list", r.ID)
 	case len(names) == 0:
-		return 0, apierr.Errorf(apierr.Conflict, "failover %s is not paused, and only a step that waits can be skipped meanwhile, with --step; see meridian failover show %[1]s", r.ID)
+		return 0, apierr.Errorf(apierr.Conflict, "failover %s is not paused, and a step that is running can only be skipped, with --step; see meridian failover show %[1]s", r.ID)
 	case found < 0 || (d.Step == "" && len(names) > 1):
 		return 0, apierr.Errorf(apierr.Conflict, `failover %s is paused at %s; name a paused step with --step, or the parameter "step"`, r.ID, strings.Join(names, " and "))
 	}

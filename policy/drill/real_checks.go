@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
@@ -73,7 +74,8 @@ func CheckDrains(s *policy.State, r *policy.Drill) (later, err error) {
 	before, after := withoutDrills(s), FailedOver(s, r)
 	for pool := range EvacuatedPrimaryPools(s, &r.Plan) {
 		primary := s.Primaries.Ref(pool.Name)
-		if pool.OnDrain == policy.DrainRefuse && primary.Lost == 0 && before.ActiveControls("").DrainedBy(pool, primary.Endpoint) == "" {
+		excused := s.Feature < feature.RealRuns && before.ActiveControls("").DrainedBy(pool, primary.Endpoint) != ""
+		if pool.OnDrain == policy.DrainRefuse && primary.Lost == 0 && !excused {
 			return nil, apierr.Errorf(apierr.Unsafe, "%s still works as the primary of pool %s, which has onDrain: refuse; stop it, or promote another server first", primary.Endpoint, pool.Name)
 		}
 	}
@@ -103,12 +105,13 @@ func startsStandby(s *policy.State, r *policy.Drill) bool {
 	first := slices.IndexFunc(r.Steps, func(st policy.DrillStepRun) bool {
 		return st.Kind == policy.StepDrain || st.Kind == policy.StepWebhook || st.Kind == policy.StepWaitFor
 	})
-	if first < 0 || r.Steps[first].Kind == policy.StepDrain {
-		return false
-	}
+	return first >= 0 && r.Steps[first].Kind != policy.StepDrain && lacksStandby(s, &r.Plan)
+}
 
-	affected := affectedEndpoints(s, &r.Plan)
-	return slices.ContainsFunc(AffectedServices(s, &r.Plan), func(id string) bool {
+// lacksStandby reports whether one of a plan's services has no server that is up outside its targets.
+func lacksStandby(s *policy.State, p *policy.DrillPlan) bool {
+	affected := affectedEndpoints(s, p)
+	return slices.ContainsFunc(AffectedServices(s, p), func(id string) bool {
 		for pool, e := range s.CoveredEndpoints(policy.Target{Kind: "service", Name: id}) {
 			if v := (endpoint{pool, e}); !affected[v.id()] && v.up(s) {
 				return false

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -220,37 +219,4 @@ func liveDrains(s *policy.State, st *policy.DrillStepRun) (list []policy.Control
 		}
 	}
 	return list
-}
-
-// targetsOut returns the targets for which isOut holds.
-func targetsOut(s *policy.State, targets []string) []string {
-	return slices.DeleteFunc(slices.Clone(targets), func(id string) bool {
-		t, _ := policy.ParseTarget(id) // the plan has been validated
-		return !isOut(s, t)
-	})
-}
-
-// isOut reports whether a target is down or drained, so that moving its clients gently would spare nobody. Endpoints
-// without a monitor are taken to share the failure of the others.
-func isOut(s *policy.State, t policy.Target) bool {
-	controls, domains := s.ActiveControls(""), health.DownDomains(s, nil)
-	failed, unmonitored := false, false
-	for pool, e := range s.CoveredEndpoints(t) {
-		_, down, checks := endpoint{pool, e}.countVerdicts(s)
-		effect := controls.EffectOn(pool, e)
-		inDomain := slices.ContainsFunc(policy.TargetsOf(s.Region(e.RegionOr(pool)), pool, e), func(id string) bool { return domains[id] != "" })
-
-		switch {
-		case effect.Up != "":
-			return false
-		case effect.Drained != "" && !effect.GivesWay, effect.Down != "", e.WeightOr1() == 0:
-		case down > 0, inDomain:
-			failed = true
-		case checks == 0:
-			unmonitored = true
-		default:
-			return false
-		}
-	}
-	return failed || !unmonitored
 }

@@ -19,10 +19,11 @@ type Suggester struct {
 // A candidate is a plan that can run as a real failover, and does more than a drain would.
 type candidate struct {
 	name      string
+	plan      policy.DrillPlan // as a real failover runs it
 	endpoints func() map[string]bool
 	hasTarget bool
-	met       int64 // when a drill last met its target, or 0
-	underWay  bool  // it is running, or the drains of its last run are in force
+	met       int64         // when a drill last met its target, or 0
+	last      *policy.Drill // its latest real run that is running or has acted, or nil
 }
 
 // NewSuggester returns a Suggester for the plans in s.
@@ -32,22 +33,22 @@ func NewSuggester(s *policy.State) *Suggester {
 		return g
 	}
 
-	met, underWay := map[string]int64{}, map[string]bool{}
+	met, last := map[string]int64{}, map[string]*policy.Drill{}
 	for _, v := range s.Reports.Refs {
 		if TargetResult(v) == TargetMet {
 			met[v.Plan] = max(met[v.Plan], v.At.Ended)
 		}
 	}
 	for _, r := range s.Drills.Refs {
-		if r.Real && (!r.Ended() || (r.Phase == policy.DrillDone && len(Drains(s, r)) > 0)) {
-			underWay[r.Plan.Name] = true
+		if other := last[r.Plan.Name]; r.Real && (!r.Ended() || r.Acted()) && (other == nil || other.CreatedAt < r.CreatedAt) {
+			last[r.Plan.Name] = r
 		}
 	}
 
 	for name, o := range s.DrillPlans.Refs {
 		if plan, err := realPlan(o.Spec); err == nil && slices.ContainsFunc(plan.Steps, goesBeyondDraining) {
 			endpoints := sync.OnceValue(func() map[string]bool { return affectedEndpoints(s, &plan) })
-			g.plans = append(g.plans, candidate{name, endpoints, o.Spec.RTO > 0, met[name], underWay[name]})
+			g.plans = append(g.plans, candidate{name, plan, endpoints, o.Spec.RTO > 0, met[name], last[name]})
 		}
 	}
 	return g
@@ -58,9 +59,10 @@ func goesBeyondDraining(st policy.DrillStep) bool {
 	return st.Webhook != nil || st.WaitFor != "" || st.ApprovalsNeeded > 0 || slices.ContainsFunc(st.Parallel, goesBeyondDraining)
 }
 
-// For returns the plan that best covers what has failed in a target, and a sentence about it. Both are empty if there is
-// none, or if it has been started. If target is not one, the first of the services takes its place.
-func (g *Suggester) For(target string, services []string) (plan, text string) {
+// Advise returns the plan that best covers what has failed in a target, and what to know about it, without a final full
+// stop. Both are empty if there is none. If its work has been done for this outage, only the plan is empty. If target is
+// not one, the first of the services takes its place. told is what the reader has been told of the failure.
+func (g *Suggester) Advise(target string, services []string, told string) (plan, text string) {
 	t, err := policy.ParseTarget(target)
 	if len(g.plans) == 0 || (err != nil && len(services) == 0) {
 		return "", ""
@@ -78,10 +80,10 @@ func (g *Suggester) For(target string, services []string) (plan, text string) {
 		}
 	}
 
-	if bestRank == nil || best.underWay {
+	if bestRank == nil {
 		return "", ""
 	}
-	return best.name, best.describe()
+	return g.advise(best, slices.DeleteFunc(sites, func(at site) bool { return !within(at.endpoints, best.endpoints()) }), told)
 }
 
 // rank returns a key that is greater for a better plan, or nil if c covers none of the sites. With byTime, the site that

@@ -18,17 +18,21 @@ func Drains(s *policy.State, r *policy.Drill) (list []policy.Control) {
 }
 
 // IsFailoverDrain reports whether a real run has created the control with an ID.
-func IsFailoverDrain(s *policy.State, id string) bool {
+func IsFailoverDrain(s *policy.State, id string) bool { return FailoverOf(s, id) != nil }
+
+// FailoverOf returns the real run that created the control with an ID, or nil.
+func FailoverOf(s *policy.State, id string) *policy.Drill {
 	for _, r := range s.Drills.Refs {
 		if r.Real && slices.Contains(Controls(r), "control/"+id) {
-			return true
+			return r
 		}
 	}
-	return false
+	return nil
 }
 
-// NextActions says what an operator can do about a real run that is paused or has ended.
+// NextActions says what an operator can do about a real run that has stalled, is paused or has ended.
 func NextActions(s *policy.State, r *policy.Drill) (list []string) {
+	list = Stalls(r)
 	for i := range r.Steps {
 		st := &r.Steps[i]
 		if r.Phase == policy.DrillDone && st.State != policy.StepDone {
@@ -144,50 +148,4 @@ func LeaderlessAdvice(r *policy.Drill) string {
 	drains := drainCommands(r.Plan.Targets(), " --for 24h --break-glass --token-file /var/lib/meridian/breakglass.token")
 	return "No plan can run without a leader. If none returns within a minute, run `" + drains +
 		"` as root on every node that still answers, and then do the other steps by hand; see /docs/operate/failover#without-a-leader"
-}
-
-// StepEffect says what a step of a real run would do if it started now.
-func StepEffect(s *policy.State, st *policy.DrillStepRun) string {
-	switch st.Kind {
-	case policy.StepApproval:
-		return "waits for " + approvalsText(st.ApprovalsNeeded).String()
-	case policy.StepPreflight:
-		return "repeats the checks"
-	case policy.StepLowerTTL:
-		if len(targetsOut(s, st.LowerTTL)) > 0 {
-			return "is skipped, because its target is down or drained"
-		}
-		return "lowers TTLs, and waits for longer ones to expire"
-	case policy.StepDrain:
-		return drainEffect(s, st)
-	case policy.StepWindow:
-		return "waits for cached answers to expire"
-	case policy.StepWebhook:
-		return "calls it; Meridian cannot undo that"
-	}
-	return "waits"
-}
-
-// drainEffect is StepEffect for a drain.
-func drainEffect(s *policy.State, st *policy.DrillStepRun) string {
-	if service := strandedService(withoutDrills(s), st.Drain); service != "" {
-		return "pauses, unless clients of " + service + " have another working server by then"
-	}
-	if st.Ramp != nil && len(targetsOut(s, st.Drain)) < len(st.Drain) {
-		return "moves its clients gradually, and keeps them away"
-	}
-	return "moves its clients at once, and keeps them away"
-}
-
-// RealReport turns a report that was built as a drill's into that of a real run.
-func RealReport(s *policy.State, r *policy.Drill, v policy.EvacuationReport) policy.EvacuationReport {
-	v.Real = true
-	v.Title = "Real failover: " + v.Title
-	v.Summary = []string{truncate(strings.Join(NextActions(s, r), " "))}
-	v.At.Restored = 0
-
-	if len(v.Nodes) == 0 { // the clients had left before the run, so it did not measure their move
-		v.Reached = 0
-	}
-	return shrinkReport(v)
 }

@@ -82,6 +82,7 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 		list = append(list, [2]string{"Without a primary", v.WithoutPrimary.Brief()})
 	}
 
+	list = append(list, forcedRows(v)...)
 	list = append(list, uncheckedRows(v)...)
 	list = append(list, forecastRows(v)...)
 	list = append(list, tailRows(v)...)

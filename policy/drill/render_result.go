@@ -46,7 +46,7 @@ func BypassWarnings(checks []policy.DrillCheck) (list []string) {
 }
 
 // resultRows lists the labels of the rows that lead the summary of a run.
-var resultRows = []string{"Result", "Why", "Incomplete", "Recovery target (RTO)", "Recovery time", "Without a primary", "Not checked"}
+var resultRows = []string{"Result", "Why", "Incomplete", "Recovery target (RTO)", "Recovery time", "Without a primary", "Forced", "Not checked"}
 
 // resultFirst returns the rows of a summary with those about the result at the top.
 func resultFirst(rows [][2]string) [][2]string {
@@ -76,7 +76,7 @@ func foldChecks(v *policy.EvacuationReport) (shown, passed []policy.DrillCheck) 
 
 // IsUnchecked reports whether the check with a name says what a drill could not see, whatever its result.
 func IsUnchecked(name string) bool {
-	return slices.Contains([]string{CheckUnmonitored, CheckUnreported, CheckUnseen, CheckUnresolved}, name)
+	return slices.Contains([]string{CheckUnmonitored, CheckUnreported, CheckUnseen, CheckUnresolved, checkUnmeasured, checkLostNodes}, name)
 }
 
 // A reportClock formats the times in a report.

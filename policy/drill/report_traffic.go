@@ -74,6 +74,9 @@ func TrafficVerdict(v *policy.EvacuationReport) (verdict tail.Verdict, ok bool) 
 		if c.Name == CheckDestinations || failed(c) {
 			facts.Obstacles = append(facts.Obstacles, c.Text)
 		}
+		if c.Name == checkUnmeasured || c.Name == checkLostNodes {
+			facts.Doubts = append(facts.Doubts, c.Text)
+		}
 	}
 	return tail.Judge(tail.Query{}, v.Tail, policy.LimitOfSteps(v.Steps), facts), true
 }

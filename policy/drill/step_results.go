@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/safety"
@@ -52,7 +53,7 @@ func PendingSteps(r *policy.Drill) (list []PendingStep) {
 
 // Result is the leader's answer to an [PendingStep].
 type Result struct {
-	Checks  []policy.DrillCheck // preflight: the checks that the state alone cannot decide
+	Checks  []policy.DrillCheck // preflight: the checks that the state alone cannot decide; untilBelow: see Unmeasured
 	Until   int64               // window: when it closes, on the state's clock
 	Nodes   []string            // window: the unreachable nodes
 	Code    int                 // webhook: the HTTP status
@@ -73,6 +74,8 @@ func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Resu
 	m := newRunner(s, r, now)
 	st := &m.Run.Steps[step]
 	st.Code, st.Nodes = res.Code, res.Nodes
+	st.Awaits = ""
+	st.Problem, st.Why = "", nil // of a call that was repeated
 	if r.Real && st.Kind == policy.StepWebhook && res.Problem != "" && !res.NoEffect {
 		st.MayHaveActed = true
 	}
@@ -90,6 +93,9 @@ func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Resu
 		m.finishStep(step, message.Coded("left-answers", "%s left the answers", strings.Join(st.Outage, ", ")))
 	case res.Problem != "":
 		m.failStep(step, CodeStep, message.Coded("reported", "%s", res.Problem))
+	case st.Kind == policy.StepUntilBelow && len(res.Checks) > 0 && s.Feature >= feature.RealRuns:
+		m.Run.Checks = slices.Concat(r.Checks, res.Checks)
+		m.finishStep(step, message.Coded(checkUnmeasured, "%s", res.Checks[0].Text))
 	case st.Kind == policy.StepUntilBelow && st.Floor > 0:
 		m.finishStep(step, coded(r.Noun(), "traffic-at-floor", "the old answers in resolvers' caches have expired, and the traffic that still reaches the drill's targets is below %s, or at a rate of at most %v", st.UntilBelow, st.Floor))
 	case st.Kind == policy.StepUntilBelow:
@@ -107,6 +113,24 @@ func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Resu
 	}
 
 	return m.result()
+}
+
+// Unmeasured returns the warning of an untilBelow step that did not wait for some dead servers or unreachable nodes, because
+// its run has given them up. It returns nil if there are none.
+func Unmeasured(endpoints, nodes []string) []policy.DrillCheck {
+	var gaps []string
+	if len(endpoints) > 0 {
+		gaps = append(gaps, "at "+Abridge(endpoints)+" (down and silent)")
+	}
+	if len(nodes) > 0 {
+		gaps = append(gaps, "for the clients of "+Abridge(nodes)+" (unreachable, and may still serve old answers)")
+	}
+	if gaps == nil {
+		return nil
+	}
+
+	text := "the TTL window has closed, but traffic was not measured " + strings.Join(gaps, ", nor ")
+	return []policy.DrillCheck{{Name: checkUnmeasured, Result: policy.CheckWarn, Text: text}}
 }
 
 // finishPreflight decides the preflight step from the checks on the current state and those that the leader ran.

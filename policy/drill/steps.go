@@ -118,6 +118,13 @@ func (rn *runner) pollStep(i int) bool {
 	}
 
 	st := &rn.Run.Steps[i]
+	if st.Kind == policy.StepWindow || (st.Kind == policy.StepUntilBelow && rn.s.Feature >= feature.RealRuns) {
+		if problem := stuckSwitchover(rn.s, &rn.Run.Plan); !problem.Empty() { // the writers stay, so the window cannot close
+			rn.failStep(i, CodeStep, problem)
+			return true
+		}
+	}
+
 	due := st.Until != 0 && rn.now >= st.Until
 	switch st.Kind {
 	case policy.StepLowerTTL, policy.StepWait:
@@ -126,13 +133,8 @@ func (rn *runner) pollStep(i int) bool {
 		}
 		return due
 	case policy.StepWindow:
-		if problem := stuckSwitchover(rn.s, &rn.Run.Plan); !problem.Empty() {
-			rn.failStep(i, CodeStep, problem)
-			return true
-		}
-
 		if !due && st.Timeout > 0 && rn.now >= st.StartedAt+int64(st.Timeout) && rn.awaitsWindow(st) {
-			rn.failStep(i, CodeTimeout, message.Coded(CodeTimeout, "timed out after %v", time.Duration(st.Timeout)))
+			rn.timeOut(i, time.Duration(st.Timeout))
 			return true
 		}
 
@@ -154,7 +156,7 @@ func (rn *runner) pollStep(i int) bool {
 			return true
 		}
 	case policy.StepWaitFor:
-		if conditionMet(rn.s, st.WaitFor, rn.now) {
+		if conditionMet(rn.s, &rn.Run, st.WaitFor, rn.now) {
 			rn.finishStep(i, message.Coded("condition-met", "%s", st.WaitFor))
 			return true
 		}
@@ -162,29 +164,18 @@ func (rn *runner) pollStep(i int) bool {
 
 	if due {
 		st.MayHaveActed = rn.Run.Real && st.Kind == policy.StepWebhook
-		rn.failStep(i, CodeTimeout, message.Coded(CodeTimeout, "timed out after %v", time.Duration(st.Until-st.StartedAt)))
+		rn.timeOut(i, time.Duration(st.Until-st.StartedAt))
 	}
 	return due
 }
 
-// conditionMet reports whether a waitFor condition holds. "up:TARGET" holds if more than half of the target's endpoints
-// are up.
-func conditionMet(s *policy.State, text string, now int64) bool {
-	if id, ok := strings.CutPrefix(text, "up:"); ok {
-		up, all := 0, 0
-		if t, err := policy.ParseTarget(id); err == nil {
-			for v := range targetEndpoints(s, t) {
-				all++
-				if v.up(s) {
-					up++
-				}
-			}
-		}
-		return all > 0 && 2*up > all
+// timeOut fails step i, which has run for as long as it may.
+func (rn *runner) timeOut(i int, after time.Duration) {
+	problem := message.Coded(CodeTimeout, "timed out after %v", after)
+	if rn.s.Feature >= feature.RealRuns { // the words are not hashed
+		problem = message.Sprintf("timed out after %v, waiting for %s", after, Awaited(rn.s, &rn.Run, i)).WithReason(problem.Reason())
 	}
-
-	problem, err := s.Condition(text, now)
-	return err == nil && problem == ""
+	rn.failStep(i, CodeTimeout, problem)
 }
 
 // finishStep marks step i as done, and adds text to the timeline unless it is empty.

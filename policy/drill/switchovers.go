@@ -1,14 +1,13 @@
 package drill
 
 import (
-	"fmt"
 	"iter"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -60,6 +59,8 @@ func checkPrimaries(s *policy.State, p *policy.DrillPlan, check func(name, resul
 			add(policy.CheckFail, "drain-refused", "cannot drain the database server: %s is the primary of pool %s, which has onDrain: refuse to forbid that; promote another server first", primary.Endpoint, pool.Name)
 		case to == "":
 			add(policy.CheckFail, "no-successor", "%s is the primary of pool %s, and no replica can take over: %s", primary.Endpoint, pool.Name, message.Raw(strings.Join(why, ", ")))
+		case pool.OnDrain != policy.DrainSwitchover && s.Feature >= feature.RealRuns && callsWebhook(p):
+			add(policy.CheckOK, "webhook-promotion", "%s is the primary of pool %s until another server, such as %s, is promoted; Meridian cannot tell whether a webhook of this plan does that", primary.Endpoint, pool.Name, to)
 		case pool.OnDrain != policy.DrainSwitchover:
 			add(policy.CheckWarn, "manual-promotion", "%s is the primary of pool %s until another server, such as %s, is promoted; add a step that promotes it, or set onDrain: switchover", primary.Endpoint, pool.Name, to)
 		case !readers:
@@ -68,6 +69,11 @@ func checkPrimaries(s *policy.State, p *policy.DrillPlan, check func(name, resul
 			add(policy.CheckOK, "successor", "%s can take over pool %s from %s", to, pool.Name, primary.Endpoint)
 		}
 	}
+}
+
+// callsWebhook reports whether a plan calls a webhook.
+func callsWebhook(p *policy.DrillPlan) bool {
+	return slices.ContainsFunc(p.Compile(), func(st policy.DrillStepRun) bool { return st.Kind == policy.StepWebhook })
 }
 
 // switchoverTime returns an estimate of how long the plan's switchovers take.
@@ -103,81 +109,4 @@ func WithoutPrimary(s *policy.State, r *policy.Drill) (longest units.Duration) {
 		}
 	}
 	return longest
-}
-
-// resultPromoted is the Result of a report about a change of primary.
-const resultPromoted = "promoted"
-
-// Promotions returns the reports that are due for primaries that another server took over from. A report is due once
-// its TTL window has closed. pending reports whether other reports are not due yet.
-func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.EvacuationReport, pending bool) {
-	by := map[string][]policy.Departure{}
-	for _, dep := range d.Items {
-		if dep.Cause == policy.DeparturePromotion || (dep.Cause == string(policy.Drain) && replacedWhileDrained(s, dep)) {
-			id := fmt.Sprintf("p%d", dep.Index)
-			by[id] = append(by[id], dep)
-		}
-	}
-
-	for _, id := range slices.Sorted(maps.Keys(by)) {
-		if s.Reports.Has(id) {
-			continue
-		}
-
-		list := by[id]
-		if predatesReports(s, nanos(list[0].DecidedAt)) {
-			continue
-		}
-
-		pool, former := policy.SplitEndpointID(list[0].Endpoint)
-		v := policy.EvacuationReport{ID: id, Kind: "failover", Result: resultPromoted, Targets: []string{list[0].Endpoint}}
-		v.At.Decided = list[0].DecidedAt.UnixNano()
-		unconfirmed := mergeDepartures(&v, list, nil, &d)
-
-		if now < v.At.Closed {
-			pending = true
-			continue
-		}
-
-		v.Title = fmt.Sprintf("pool %s: another primary took over from %s", pool, former)
-		if primary, _ := s.Primaries.Get(pool); primary.Since == v.At.Decided {
-			v.Title = fmt.Sprintf("pool %s: %s took over from %s", pool, primary.Endpoint, primary.Before)
-			v.WithoutPrimary = primary.Gap
-		}
-
-		v.At.Ended = max(v.At.Closed, v.At.Decided)
-		v.Timeline = []policy.DrillNote{
-			{At: v.At.Decided, Phase: "promoted", Text: "a new primary was detected"},
-			{At: v.At.Published, Phase: "published", Text: "all nodes serve the change"},
-			{At: v.At.Closed, Phase: "closed", Text: "the TTL window closed"},
-		}
-
-		if mayBeTruncated(list, &d) {
-			markTruncated(&v)
-		}
-
-		markIncomplete(&v, unconfirmed)
-		setRecoveryTime(&v)
-		v.Timeline = slices.DeleteFunc(v.Timeline, func(n policy.DrillNote) bool { return n.Phase != "promoted" && v.At.Closed == 0 })
-		due = append(due, shrinkReport(v))
-	}
-
-	return due, pending
-}
-
-// replacedWhileDrained reports whether a drained endpoint departed because another primary took over from it. It
-// excludes drains by a drill, which the drill's own report covers.
-func replacedWhileDrained(s *policy.State, dep policy.Departure) bool {
-	pool, name := policy.SplitEndpointID(dep.Endpoint)
-	primary, _ := s.Primaries.Get(pool)
-	if primary.MultiPrimary || primary.Before != name || primary.Since != dep.DecidedAt.UnixNano() {
-		return false
-	}
-
-	for _, r := range s.Drills.All {
-		if r.StartedAt != 0 && r.StartedAt <= primary.Since && (!r.Ended() || primary.Since <= r.EndedAt) && affectedEndpoints(s, &r.Plan)[policy.EndpointID(pool, name)] {
-			return false
-		}
-	}
-	return true
 }

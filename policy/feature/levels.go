@@ -137,6 +137,7 @@ const (
 
 	// Level 19 has a name for each of its subjects.
 	ReplicaLag = 19 // verdicts record whether a replica's lag has been known, and since when it lags
+	RealRuns   = 19 // runs judge servers as the answers do and record stalls, and a real one does not wait for its dead targets
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -35,6 +35,8 @@ type Query struct {
 
 	// ForReport is set if the tail is only recorded. No proof was asked for, so only a known problem counts against a log.
 	ForReport bool `json:"-"`
+	// LostNodes lists the nodes without which logs still count as complete, because their site has been given up.
+	LostNodes []string `json:"-"`
 }
 
 // SkipsAll reports whether all the endpoints are known to be switched off, so that there is nothing to measure.

@@ -1878,6 +1878,9 @@ type Control struct {
 	// Kept The percentage of its usual clients that the target keeps now. For active drains and shares only.
 	Kept *int `json:"kept,omitempty,omitzero"`
 
+	// LiftWarnings For the drain of a real failover: what to check before lifting it, with the databases under it that claim to be a primary, lag or are down.
+	LiftWarnings []string `json:"liftWarnings,omitempty,omitzero"`
+
 	// Local This is a break-glass drain, active only on this node.
 	Local bool `json:"local,omitempty,omitzero"`
 
@@ -2012,6 +2015,9 @@ type ControlCreated struct {
 
 	// Kept The percentage of its usual clients that the target keeps now. For active drains and shares only.
 	Kept *int `json:"kept,omitempty,omitzero"`
+
+	// LiftWarnings For the drain of a real failover: what to check before lifting it, with the databases under it that claim to be a primary, lag or are down.
+	LiftWarnings []string `json:"liftWarnings,omitempty,omitzero"`
 
 	// Local This is a break-glass drain, active only on this node.
 	Local bool `json:"local,omitempty,omitzero"`
@@ -3088,7 +3094,7 @@ type Drill struct {
 	// Met Whether the run completed and its measured recovery time was within the plan's `rto`. Absent until the run has finished, and if the plan has no `rto`.
 	Met *bool `json:"met,omitempty,omitzero"`
 
-	// Next For a real failover that is paused or has ended: what an operator can do now, in sentences.
+	// Next For a real failover that has stalled, is paused or has ended: what an operator can do now, in sentences.
 	Next []string `json:"next,omitempty,omitzero"`
 
 	// Over The run has ended.
@@ -3447,7 +3453,7 @@ type DrillStep struct {
 	// SilenceNode Make the node with this name drop all DNS queries.
 	SilenceNode string `json:"silenceNode,omitempty,omitzero"`
 
-	// Timeout The time after which the step fails, 1s to 24h.
+	// Timeout The time after which the step fails, 1s to 24h. One call of a webhook can last that long.
 	// The default is 15m for `webhook`, `waitFor` and `untilBelow`, and twice the detection time plus 75s for `outage`.
 	// Other steps have no limit by default.
 	//
@@ -3466,6 +3472,7 @@ type DrillStep struct {
 
 	// WaitFor Wait for a condition.
 	// `up:pool/NAME` holds if more than half of the target is up, and also takes a region or an endpoint.
+	// A real failover leaves out the servers that it drains and that are down, if there are others.
 	// `signal:NAME` holds if that signal is up.
 	//
 	// Examples: up:pool/web-eu
@@ -3508,11 +3515,14 @@ type DrillStepRun struct {
 	// Controls The IDs of the step's controls, including those already lifted by a restore.
 	Controls []string `json:"controls,omitempty,omitzero"`
 
-	// Effect In the preview of a real failover: what the step would do now.
+	// Effect In the preview of a real failover: what the step would do now, with the switchovers that it would ask for.
 	Effect string `json:"effect,omitempty,omitzero"`
 
 	// EndedAt When the step ended. Absent until then.
 	EndedAt time.Time `json:"endedAt,omitempty,omitzero"`
+
+	// ForcedBy Who forced the drain, with `retry --force`.
+	ForcedBy string `json:"forcedBy,omitempty,omitzero"`
 
 	// Group Steps in a group run at the same time. Groups run in order.
 	Group int `json:"group"`
@@ -3520,7 +3530,7 @@ type DrillStepRun struct {
 	// Kind The action.
 	Kind DrillStepRunKind `json:"kind"`
 
-	// MayHaveActed In a real failover: a failed call of its webhook may have had an effect.
+	// MayHaveActed In a real failover: a call of its webhook that failed or was skipped may have had an effect.
 	MayHaveActed bool `json:"mayHaveActed,omitempty,omitzero"`
 
 	// Name The name.
@@ -3532,7 +3542,7 @@ type DrillStepRun struct {
 	// Phase The run's phase during this step.
 	Phase string `json:"phase"`
 
-	// Problem Why it failed.
+	// Problem Why it failed. While it runs, why its ramp is paused, or the last call of its webhook failed.
 	Problem string `json:"problem,omitempty,omitzero"`
 
 	// ProblemCode A stable code for `problem`. Absent if that was stored below feature level 12.
@@ -3542,6 +3552,9 @@ type DrillStepRun struct {
 
 	// Retries How often an operator has retried it.
 	Retries int `json:"retries,omitempty,omitzero"`
+
+	// Stalled It runs, but has made no progress for a minute. A wait that the plan asks for is progress. Needs feature level 19.
+	Stalled bool `json:"stalled,omitempty,omitzero"`
 
 	// StartedAt When the step started. Absent until then.
 	StartedAt time.Time `json:"startedAt,omitempty,omitzero"`
@@ -5042,7 +5055,7 @@ type IncidentEvent struct {
 	// At When it happened.
 	At time.Time `json:"at"`
 
-	// Kind change (a revision just before), probe (the first failed one), verdict, relapse (a verdict on something that had recovered), effect (what became of clients), answers (the nodes stopped returning the servers), caches (the TTL window closed), operator, node (one was lost, or returned), recovery, end, or omitted (stands for the events that did not fit).
+	// Kind change (a revision just before), probe (the first failed one), verdict, relapse (a verdict on something that had recovered), effect (what became of clients), answers (the nodes stopped returning the servers), caches (the TTL window closed), operator, failover (a step or the end of a real failover), node (one was lost, or returned), recovery, end, or omitted (stands for the events that did not fit).
 	Kind string `json:"kind"`
 
 	// Revision For a change or an operator's action, its revision, if it has one.
@@ -6731,7 +6744,7 @@ type Preflight struct {
 	// Checks The preflight results.
 	Checks []DrillCheck `json:"checks"`
 
-	// Effects For a real failover: the effect of all its drains on answers, for the 100 services that matter most.
+	// Effects For a real failover: the effect of all its drains and switchovers on answers, for the 100 services that matter most.
 	Effects []Effect `json:"effects,omitempty,omitzero"`
 
 	// Ok No check failed.
@@ -9681,7 +9694,7 @@ type StatusProblem struct {
 	// Plan A stored plan that covers the failed target, and has steps beyond draining.
 	Plan string `json:"plan,omitempty,omitzero"`
 
-	// PlanText A sentence that names `plan`, and says when it last met its target.
+	// PlanText What to know about the plan that covers the failure, such as when it last met its target. If it has run for this outage, or the writers have moved without it, this says so and `plan` is absent.
 	PlanText string `json:"planText,omitempty,omitzero"`
 
 	// Region The region of the endpoints, if they have one.
@@ -9822,6 +9835,9 @@ type StatusWork struct {
 
 	// Since When it started or will start.
 	Since time.Time `json:"since"`
+
+	// Stall If steps of a run have made no progress for a minute: what each waits for, and in a real failover, the command that skips it.
+	Stall string `json:"stall,omitempty,omitzero"`
 
 	// Summary What it does.
 	Summary string `json:"summary"`
@@ -14694,9 +14710,9 @@ type ClientInterface interface {
 	// Corresponds with POST /drills/{id}/retry (the `RetryDrillStep` operationId).
 	RetryDrillStep(ctx context.Context, id DrillPath, params *RetryDrillStepParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// SkipDrillStep Skip the step at which a real failover is paused
+	// SkipDrillStep Skip a step of a real failover
 	//
-	// The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a running step that only waits.
+	// The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a step that is running. A call of its webhook may then still act.
 	//
 	// Corresponds with POST /drills/{id}/skip (the `SkipDrillStep` operationId).
 	SkipDrillStep(ctx context.Context, id DrillPath, params *SkipDrillStepParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -18381,9 +18397,9 @@ func (c *Client) RetryDrillStep(ctx context.Context, id DrillPath, params *Retry
 	return c.Client.Do(req)
 }
 
-// SkipDrillStep Skip the step at which a real failover is paused
+// SkipDrillStep Skip a step of a real failover
 //
-// The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a running step that only waits.
+// The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a step that is running. A call of its webhook may then still act.
 //
 // Corresponds with POST /drills/{id}/skip (the `SkipDrillStep` operationId).
 func (c *Client) SkipDrillStep(ctx context.Context, id DrillPath, params *SkipDrillStepParams, reqEditors ...RequestEditorFn) (*http.Response, error) {

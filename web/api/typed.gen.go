@@ -2085,9 +2085,9 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /drills/{id}/retry (the `RetryDrillStep` operationId).
 	RetryDrillStepWithResponse(ctx context.Context, id DrillPath, params *RetryDrillStepParams, reqEditors ...RequestEditorFn) (*RetryDrillStepResponse, error)
 
-	// SkipDrillStepWithResponse Skip the step at which a real failover is paused
+	// SkipDrillStepWithResponse Skip a step of a real failover
 	//
-	// The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a running step that only waits.
+	// The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a step that is running. A call of its webhook may then still act.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -18732,9 +18732,9 @@ func (c *ClientWithResponses) RetryDrillStepWithResponse(ctx context.Context, id
 	return ParseRetryDrillStepResponse(rsp)
 }
 
-// SkipDrillStepWithResponse Skip the step at which a real failover is paused
+// SkipDrillStepWithResponse Skip a step of a real failover
 //
-// The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a running step that only waits.
+// The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a step that is running. A call of its webhook may then still act.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -203,7 +203,7 @@ type ServerInterface interface {
 	// RetryDrillStep Retry the step at which a real failover is paused
 	// (POST /drills/{id}/retry)
 	RetryDrillStep(c *gin.Context, id DrillPath, params RetryDrillStepParams)
-	// SkipDrillStep Skip the step at which a real failover is paused
+	// SkipDrillStep Skip a step of a real failover
 	// (POST /drills/{id}/skip)
 	SkipDrillStep(c *gin.Context, id DrillPath, params SkipDrillStepParams)
 	// ListEndedDrains List the drains that ended with their endpoints

@@ -157,7 +157,7 @@ func (n *Node) connectReporting() {
 	n.drillEnv = &drills.ClusterEnv{
 		Windows: n.windows, State: n.State, Snapshot: served, Status: n.Cluster, Compile: n.Draft, Settle: n.confirmer.Confirm,
 		Clock: n.clock, Evidence: n.Evidence, FindResidual: n.Residual, Tails: n.Tails,
-		CallWebhook: n.notifier.Call, PatroniChecks: n.switcher.PreflightPatroni, Logs: n.requests.Logs,
+		CallWebhook: n.notifier.CallUntilDone, PatroniChecks: n.switcher.PreflightPatroni, Logs: n.requests.Logs,
 		OutageAbstainer: n.vantage.OutageAbstainer,
 	}
 

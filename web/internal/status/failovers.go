@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -16,6 +17,7 @@ func failoverWork(s *policy.State, r *policy.Drill) api.StatusWork {
 	return api.StatusWork{
 		Kind: "failover", Id: r.ID, Summary: failoverSummary(r), Since: clockTime(r.CreatedAt),
 		Detail: r.Reason + "; started by " + wording.Actor(s, r.Actor), Command: "meridian failover abort " + r.ID,
+		Stall: strings.Join(drill.Stalls(r), ". "),
 	}
 }
 
@@ -46,9 +48,9 @@ func addPlans(problems []problem, s *policy.State) {
 		if target == "" && p.Region != "" {
 			target = "region/" + p.Region
 		}
-		if plan, text := plans.For(target, p.Services); !named[plan] {
-			named[plan] = true
-			p.Plan, p.PlanText = plan, plans.WithEarlierLag(plan, text, p.Cause)
+		if plan, text := plans.Advise(target, p.Services, p.Cause); !named[cmp.Or(plan, text)] {
+			named[cmp.Or(plan, text)] = true
+			p.Plan, p.PlanText = plan, text
 		}
 	}
 }

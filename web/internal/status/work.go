@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -24,6 +25,7 @@ func runningWork(s *policy.State, snap *snapshot.Snapshot, now, wall time.Time) 
 			list = append(list, api.StatusWork{
 				Kind: "drill", Id: d.ID, Summary: fmt.Sprintf("Drill %s (%s) %s", d.ID, d.Plan.Name, wording.DrillPhase(d.Phase)),
 				Detail: "started by " + wording.Actor(s, d.Actor), Since: clockTime(d.CreatedAt), Command: "meridian drill abort " + d.ID,
+				Stall: strings.Join(drill.Stalls(d), ". "),
 			})
 		}
 	}

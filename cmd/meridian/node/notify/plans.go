@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -11,15 +12,18 @@ import (
 // maxPlanSearches is how many problems of a page are searched for a stored plan.
 const maxPlanSearches = 20
 
-// withPlans adds to each notice of a failure the stored plan that covers it, if there is one.
+// withPlans adds to each notice of a failure the stored plan that covers it, and the failovers that have stalled.
 func withPlans(s *policy.State, list []notification.Notice) []notification.Notice {
 	if len(list) == 0 {
 		return list
 	}
 
-	plans := drill.NewSuggester(s)
+	plans, stalls := drill.NewSuggester(s), stalledFailovers(s)
 	for i, v := range list {
-		if text := describePlan(plans, v); text != "" {
+		if !isCritical(v) {
+			continue
+		}
+		if text := joinSentences(describePlan(plans, v), stalls); text != "" {
 			list[i].Text = strings.TrimSuffix(v.Text, ".") + ". " + text
 		}
 	}
@@ -27,21 +31,40 @@ func withPlans(s *policy.State, list []notification.Notice) []notification.Notic
 }
 
 func (f facts) Plan(problems []notification.Notice) string {
-	plans := drill.NewSuggester(f.state)
+	plans, stalls := drill.NewSuggester(f.state), stalledFailovers(f.state)
 	for _, v := range problems[:min(len(problems), maxPlanSearches)] {
 		if !f.conds[v.Key].down {
 			continue
 		}
 		if text := describePlan(plans, v); text != "" {
-			return text
+			return joinSentences(text, stalls)
 		}
 	}
-	return ""
+	return stalls
 }
 
-// describePlan names the stored plan for a critical failure, with its command. It returns "" if there is none.
+// stalledFailovers says what the stalled steps of real failovers wait for, or returns "". A stall sends no page of its own,
+// because its step pauses and pages when it times out.
+func stalledFailovers(s *policy.State) string {
+	var list []string
+	for _, r := range s.Drills.Refs {
+		if r.Real {
+			list = append(list, drill.Stalls(r)...)
+		}
+	}
+	return joinSentences(list...)
+}
+
+// joinSentences joins the sentences that are not empty. They have no full stops.
+func joinSentences(list ...string) string {
+	return strings.Join(slices.DeleteFunc(list, func(text string) bool { return text == "" }), ". ")
+}
+
+func isCritical(v notification.Notice) bool { return v.Firing && v.Severity == notification.Critical }
+
+// describePlan names the stored plan for a critical failure, with its command if it should be run. It returns "" if there is none.
 func describePlan(plans *drill.Suggester, v notification.Notice) string {
-	if !v.Firing || v.Severity != notification.Critical {
+	if !isCritical(v) {
 		return ""
 	}
 
@@ -50,11 +73,11 @@ func describePlan(plans *drill.Suggester, v notification.Notice) string {
 		target = "pool/" + pool
 	}
 
-	plan, text := plans.For(target, nil)
+	plan, text := plans.Advise(target, nil, v.Text)
 	if plan == "" {
-		return ""
+		return text
 	}
-	return plans.WithEarlierLag(plan, text, v.Text) + ". To run it: meridian failover start " + plan + " --reason outage"
+	return text + ". To run it: meridian failover start " + plan + " --reason outage"
 }
 
 // regionsOf returns the regions that some services use.

@@ -42,3 +42,17 @@ func TestOnlyRefusedCallsHadNoEffect(t *testing.T) {
 		}
 	}
 }
+
+func TestPagesNameAStalledFailover(t *testing.T) {
+	s := newScenario(t)
+	s.step(setVerdict("eu", policy.Up))
+	s.step(func(next *policy.State) {
+		stalled := policy.DrillStepRun{DrillStep: policy.DrillStep{Name: "quiet"}, State: policy.StepRunning, Awaits: "a log"}
+		next.Drills.Set("d7", policy.Drill{ID: "d7", Real: true, Practice: true, Steps: []policy.DrillStepRun{stalled}})
+	})
+
+	const want = "waits for a log. To go on without it: meridian failover skip d7 --step quiet"
+	if text := s.step(setVerdict("us", policy.Down), "pool/us down", "region/us down"); strings.Count(text, want) != 2 {
+		t.Errorf("want %q for the pool and the region, got:\n%s", want, text)
+	}
+}

@@ -36,7 +36,7 @@ type ClusterEnv struct {
 	Evidence      func(ctx context.Context, endpoint string) (policy.EndpointHealth, error)
 	FindResidual  func(context.Context, policy.ResidualQuery) policy.Residuals
 	Tails         func(context.Context, []tail.Query) []*tail.Curve
-	CallWebhook   func(context.Context, notification.WebhookCall) (code int, err error)
+	CallWebhook   func(ctx context.Context, call notification.WebhookCall, failed func(code int, err error)) (code int, err error)
 	PatroniChecks func(ctx context.Context, s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) []policy.DrillCheck
 
 	// OutageAbstainer returns the ID of a vantage that would abstain if the outages in a state were real, or "".
@@ -59,12 +59,12 @@ func (env *ClusterEnv) served() *snapshot.Snapshot { return env.Snapshot() }
 func (env *ClusterEnv) logs() assess.Logs { return env.Logs() }
 
 // windowEnd returns when no resolver holds an answer from before the change at index, and the nodes that cannot be
-// reached. While that is not known, the error says what it waits for.
+// reached. While that is not known, the error says what it waits for, to follow "waiting for".
 func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, lost []string, err error) {
 	if !back {
 		w := env.Window(ctx, drill.WindowOf(s, r, index))
-		if awaited := w.Awaited(); awaited != "" {
-			return until, nil, errors.New("waiting for " + awaited)
+		if awaited := drill.AwaitedWindow(s, w); awaited != "" {
+			return until, nil, errors.New(awaited)
 		}
 
 		until = w.Secondaries.ClosesAt
@@ -82,14 +82,14 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 		case p.PublishedAt.After(until):
 			until = p.PublishedAt
 		case p.PublishedAt.IsZero() && p.Reachable:
-			return until, nil, fmt.Errorf("waiting for node %s to publish the change", p.Node)
+			return until, nil, fmt.Errorf("node %s to publish the change", p.Node)
 		case p.PublishedAt.IsZero():
 			lost = append(lost, p.Node)
 		}
 	}
 
 	if until.IsZero() {
-		return until, nil, errors.New("waiting for any node to publish the change")
+		return until, nil, errors.New("any node to publish the change")
 	}
 
 	if now := time.Now(); until.After(now) { // a node's own clock is ahead
@@ -101,8 +101,8 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 }
 
 // callStepWebhook calls the webhook of a step. Its idempotency key is the same for every leader and every attempt.
-func (env *ClusterEnv) callStepWebhook(ctx context.Context, r *policy.Drill, step int) (int, error) {
-	return env.CallWebhook(ctx, drill.Webhook(r, step))
+func (env *ClusterEnv) callStepWebhook(ctx context.Context, r *policy.Drill, step int, failed func(code int, err error)) (int, error) {
+	return env.CallWebhook(ctx, drill.Webhook(r, step), failed)
 }
 
 // residual returns the clients observed at endpoints between two times of the state's clock.

@@ -91,6 +91,9 @@ func checkQuorum(c policy.ClusterStatus) policy.DrillCheck {
 	switch {
 	case reachable < health.Quorum(voters):
 		out.Result = policy.CheckFail
+	case c.Leader == "":
+		out.Result = policy.CheckFail
+		out.Text += ", but there is no leader"
 	case len(lost) > 0:
 		out.Result = policy.CheckWarn
 	}

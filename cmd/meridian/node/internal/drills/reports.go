@@ -38,7 +38,8 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 			return
 		}
 
-		v = drill.AddNodeReports(v, &r, departures)
+		r, departures = drill.WithoutLostNodes(s, r, departures)
+		v = drill.AddNodeReports(drill.Report(&r), &r, departures)
 		v = d.addResidualTraffic(ctx, v, drill.EndpointsOutAt(s, &r, v.At.Closed))
 		v = d.addTail(ctx, v, drill.Endpoints(s, &r.Plan))
 	}

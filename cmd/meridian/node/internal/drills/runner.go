@@ -2,8 +2,6 @@ package drills
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"sync"
 	"time"
 
@@ -19,9 +17,8 @@ import (
 )
 
 const (
-	drillTick      = 250 * time.Millisecond
-	failureTick    = time.Second     // vantages forget when a failure began soon after it ends
-	requestTimeout = 3 * time.Minute // for one preflight, window or webhook request
+	drillTick   = 250 * time.Millisecond
+	failureTick = time.Second // vantages forget when a failure began soon after it ends
 
 	maxNoted = 50 // the most onsets of promotions, and safety rules, that are noted for reports
 )
@@ -54,8 +51,9 @@ type Env interface {
 	FailureOnset(ctx context.Context, endpoint string, decided int64) (first int64, why string)
 	// activeRules describes the safety rules for automation that are taking effect.
 	activeRules() []string
-	// callStepWebhook calls the webhook of a step, and returns its HTTP status.
-	callStepWebhook(ctx context.Context, r *policy.Drill, step int) (code int, err error)
+	// callStepWebhook calls the webhook of a step, and returns its HTTP status. It passes each attempt that it may
+	// repeat to failed.
+	callStepWebhook(ctx context.Context, r *policy.Drill, step int, failed func(code int, err error)) (code int, err error)
 }
 
 // Runner advances drills, and writes the reports of drills and failovers, during one leader term.
@@ -77,6 +75,7 @@ type Runner struct {
 
 	mu      sync.Mutex
 	running map[taskKey]bool
+	waits   map[taskKey]wait
 	tasks   sync.WaitGroup
 }
 
@@ -94,7 +93,7 @@ const missingNodeWait = 15 * time.Second
 
 // NewRunner returns a runner for a term that starts now.
 func NewRunner(term *leader.Term, env Env) *Runner {
-	return &Runner{Term: term, env: env, began: time.Now(), onsets: map[promotion]int64{}, running: map[taskKey]bool{}}
+	return &Runner{Term: term, env: env, began: time.Now(), onsets: map[promotion]int64{}, running: map[taskKey]bool{}, waits: map[taskKey]wait{}}
 }
 
 // Run advances drills and reports failovers until ctx is done.
@@ -120,6 +119,7 @@ func (d *Runner) Tick(ctx context.Context) {
 	}
 
 	d.startScheduled(ctx, s)
+	d.forgetWaits(s)
 	for _, r := range s.Drills.All {
 		if !r.Ended() {
 			d.advance(ctx, r.ID)
@@ -143,6 +143,7 @@ func (d *Runner) advance(ctx context.Context, id string) {
 			for _, a := range drill.PendingSteps(&r) {
 				d.startRequest(ctx, s, r, a)
 			}
+			d.noteStalls(ctx, s, &r)
 			d.watchClients(ctx, s, &r)
 			return
 		}
@@ -177,68 +178,6 @@ func (d *Runner) startTask(key taskKey, do func()) {
 		}()
 		do()
 	})
-}
-
-// startRequest makes the request that a step waits for in the background, and commits its result.
-func (d *Runner) startRequest(ctx context.Context, s *policy.State, r policy.Drill, a drill.PendingStep) {
-	d.startTask(taskKey{r.ID, a.Step}, func() {
-		inner, cancel := context.WithTimeout(ctx, requestTimeout)
-		defer cancel()
-
-		d.tasks.Go(func() { // cancel the request once the drill no longer waits for it
-			_ = timing.Every(inner, drillTick, func() {
-				if now, ok := d.State().Drills.Get(r.ID); !ok || !slices.Contains(drill.PendingSteps(&now), a) {
-					cancel()
-				}
-			})
-		})
-
-		out, ok := d.runRequest(inner, s, &r, a)
-		if !ok || ctx.Err() != nil { // the next tick, or the next leader, tries again
-			return
-		}
-		if err := d.Commit(ctx, out); err != nil && ctx.Err() == nil {
-			d.Log.Debug("could not save the result of a drill step; retrying", "drill", r.ID, "error", err)
-		}
-	})
-}
-
-// runRequest runs a step's preflight, outage, window, traffic or webhook request. ok is false if there is no result yet.
-func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Drill, a drill.PendingStep) (out change.SettleDrill, ok bool) {
-	out = change.SettleDrill{ID: r.ID, Step: a.Step, Retries: a.Retries}
-	switch a.Kind {
-	case policy.StepPreflight:
-		out.Checks = d.env.CheckCluster(ctx, s, r)
-	case policy.StepWindow:
-		until, nodes, err := d.env.windowEnd(ctx, s, r, drill.LastChange(r, a.Step), !r.Active())
-		if err != nil {
-			d.Log.Debug("the end of a TTL window is not known yet", "drill", r.ID, "error", err)
-			return out, false
-		}
-		out.Until, out.Nodes = until.UnixNano(), nodes
-	case policy.StepOutage:
-		out.Problem, ok = d.awaitMove(ctx, r, a.Step)
-		return out, ok
-	case policy.StepUntilBelow:
-		out.Problem, ok = d.awaitTraffic(ctx, r, a.Step)
-		return out, ok
-	case policy.StepWebhook:
-		code, err := d.env.callStepWebhook(ctx, r, a.Step)
-		out.Code = code
-		if err != nil {
-			out.Problem = err.Error()
-			out.NoEffect = r.Real && d.hadNoEffect(&r.Steps[a.Step], err)
-		}
-	}
-
-	return out, true
-}
-
-// hadNoEffect reports whether a step's webhook, whose call failed with err, is known not to have acted. An earlier leader
-// may have called it too.
-func (d *Runner) hadNoEffect(st *policy.DrillStepRun, err error) bool {
-	var call interface{ NoEffect() bool }
-	return st.Index > d.firstIndex && errors.As(err, &call) && call.NoEffect()
 }
 
 // startScheduled starts the scheduled drills that are due, once for each scheduled time.

@@ -90,8 +90,8 @@ func TestStepsAndReportsAgree(t *testing.T) {
 		}}
 		term := &leader.Term{State: func() *policy.State { return s }, Clock: func() int64 { return 1 }}
 		d := NewRunner(term, envWithRates{now: map[string]float64{"endpoint/main/a": c.own, "endpoint/copy/a": c.twin}})
-		if problem, _ := d.awaitTraffic(t.Context(), &r, 1); (problem == "") != (c.problem == "") || !strings.Contains(problem, c.problem) {
-			t.Errorf("%s: the step ends with %q", name, problem)
+		if out, _ := d.awaitTraffic(t.Context(), &r, 1); (out.Problem == "") != (c.problem == "") || !strings.Contains(out.Problem, c.problem) {
+			t.Errorf("%s: the step ends with %q", name, out.Problem)
 		}
 
 		report := d.addTail(t.Context(), policy.EvacuationReport{Steps: r.Steps, At: policy.EvacuationTimes{Decided: 1}}, []string{"endpoint/main/a"})

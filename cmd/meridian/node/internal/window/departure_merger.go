@@ -29,6 +29,7 @@ type departureReply struct {
 	ToGo     time.Duration  `json:"toGo"`
 	Last     *time.Duration `json:"last,omitempty"`
 	Returned *time.Duration `json:"returned,omitempty"` // earlier releases do not send it
+	Moved    *time.Duration `json:"moved,omitempty"`    // nor this
 }
 
 // LocalDepartures returns the endpoints that recently left this node's answers, oldest first.
@@ -49,7 +50,7 @@ func (svc *Service) LocalDepartures() []departureReply {
 		for _, t := range []struct {
 			at time.Time
 			to **time.Duration
-		}{{e.applied, &d.Applied}, {e.lastAnswer, &d.Last}, {e.returnedAt, &d.Returned}} {
+		}{{e.applied, &d.Applied}, {e.lastAnswer, &d.Last}, {e.returnedAt, &d.Returned}, {e.movedAt, &d.Moved}} {
 			if !t.at.IsZero() {
 				age := now.Sub(t.at)
 				*t.to = &age
@@ -158,6 +159,9 @@ func (m *departureMerger) add(node string, t departureReply, now time.Time) {
 	n := policy.NodeDeparture{Node: node, Index: t.Index, PublishedAt: now.Add(-t.Left), MaxTTL: t.TTL, ClosesAt: now.Add(t.ToGo)}
 	if t.Last != nil {
 		n.LastAnswer = now.Add(-*t.Last)
+	}
+	if t.Moved != nil {
+		n.MovedAt = now.Add(-*t.Moved)
 	}
 
 	delete(m.returned, d) // only the node's latest removal counts

@@ -25,6 +25,7 @@ func (t *tracker) confirmPromotions(old, next *snapshot.Snapshot, swap Departure
 		if promoted {
 			e.index = swap.index
 			e.applied = swap.applied
+			e.movedAt = e.leftAt
 			e.leftAt = swap.leftAt
 
 			if e.until.Before(e.leftAt) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -67,8 +68,9 @@ func (svc *Residual) Tails(ctx context.Context, list []tail.Query) (curves []*ta
 	all = withSilent(all, svc.State(), q)
 	for _, one := range list {
 		c := tail.Measure(one, all, time.Now().Unix()-lag)
-		if c != nil && len(missing) > 0 {
-			c.Distrust(missing)
+		needed := slices.DeleteFunc(slices.Clone(missing), func(node string) bool { return slices.Contains(one.LostNodes, node) })
+		if c != nil && len(needed) > 0 {
+			c.Distrust(needed)
 		}
 		curves = append(curves, c)
 	}

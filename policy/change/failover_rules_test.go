@@ -1,0 +1,279 @@
+package change
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+)
+
+// newDatabaseFailover is like newFailoverCluster, with the database of databaseCluster.
+func newDatabaseFailover(t *testing.T, onDrain string, plan policy.DrillPlan) *drillCluster {
+	dc := &drillCluster{testCluster: databaseCluster(t, onDrain).withLevel(feature.Latest), now: noon.UnixNano(), calls: map[string]int{}}
+	dc.markUp("us", "eu", "ap")
+	dc.putPlan(plan)
+	return dc
+}
+
+// loseUS has the web servers and the database of region us fail.
+func (dc *drillCluster) loseUS() {
+	dc.markDown("us")
+	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{lostVerdict("a")}})
+}
+
+// leaveCallsOpen makes every webhook go unanswered.
+func (dc *drillCluster) leaveCallsOpen() {
+	dc.stepResult = func(r policy.Drill, a drill.PendingStep) (SettleDrill, bool) {
+		return SettleDrill{ID: r.ID, Step: a.Step}, a.Kind != policy.StepWebhook
+	}
+}
+
+func (dc *drillCluster) preview() FailoverPreview {
+	dc.t.Helper()
+	r, err := drill.RealRun(dc.s, "leave")
+	if err != nil {
+		dc.t.Fatalf("%v", err)
+	}
+
+	before := dc.s.Controls.Sum() + dc.s.Verdicts.Sum() + dc.s.Drills.Sum()
+	p, err := PreviewFailover(dc.s, r)
+	if changed := before != dc.s.Controls.Sum()+dc.s.Verdicts.Sum()+dc.s.Drills.Sum(); err != nil || changed {
+		dc.t.Fatalf("the preview failed (%v), or changed the state (%v)", err, changed)
+	}
+	return p
+}
+
+func wantWords(t *testing.T, what, got string, words ...string) {
+	t.Helper()
+	for _, want := range words {
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: %q is not in:\n%s", what, want, got)
+		}
+	}
+}
+
+func TestRunsJudgeServersAsTheAnswersDo(t *testing.T) {
+	for level, want := range map[int]string{feature.RealRuns: policy.DrillDraining, feature.RealRuns - 1: policy.DrillRunning} {
+		dc := &drillCluster{testCluster: startCluster(t).withLevel(level), now: noon.UnixNano()}
+		c := config("us", "eu", "ap")
+		second := c.Monitors[0]
+		second.Name = "second"
+		c.Monitors = append(c.Monitors, second)
+		for i := range c.Pools {
+			c.Pools[i].Monitor, c.Pools[i].Monitors = "", &monitor.Set{Any: []string{"web", "second"}}
+		}
+		dc.applyNow(PutConfig{Config: c})
+
+		dc.markUp("us", "eu", "ap")
+		for _, e := range []string{"us/a", "us/b", "eu/a", "eu/b"} {
+			dc.applyNow(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: e + "@second", Status: policy.Down}}}})
+		}
+
+		dc.putPlan(planOf(policy.DrillStep{Name: "ready", WaitFor: "up:pool/eu"}, stepSlowly))
+		dc.wantRun(dc.failOver(), want, "")
+	}
+}
+
+func TestUpLeavesOutOnlyTheRunsDeadServers(t *testing.T) {
+	for name, c := range map[string]struct{ condition, alsoDown, want string }{
+		"others remain":     {"up:pool/db", "", policy.DrillDone},
+		"another is down":   {"up:pool/db", "b", policy.DrillRunning},
+		"no others remain":  {"up:pool/us", "", policy.DrillRunning},
+		"the server itself": {"up:endpoint/db/a", "", policy.DrillRunning},
+	} {
+		dc := newDatabaseFailover(t, "", planOf(stepOut, policy.DrillStep{Name: "ready", WaitFor: c.condition}))
+		dc.applyNow(DeleteEndpoint{Pool: "db", Name: "c"})
+		dc.loseUS()
+		if c.alsoDown != "" {
+			dc.applyNow(RecordVerdicts{[]policy.VerdictChange{lostVerdict(c.alsoDown)}})
+		}
+		mustEqual(t, name, dc.run(dc.failOver()).Phase, c.want)
+	}
+}
+
+func TestCallInFlight(t *testing.T) {
+	for name, end := range map[string]func(id string) Body{
+		"skip":  func(id string) Body { return SkipStep{ID: id, Step: "promote"} },
+		"abort": func(id string) Body { return AbortDrill{ID: id} },
+	} {
+		dc := newFailoverCluster(t, planOf(stepOut, stepPromote))
+		dc.leaveCallsOpen()
+		id := dc.failOver()
+
+		dc.act(NoteProgress{ID: id, Step: 2, Problem: "the receiver returned 503", Code: 503})
+		st := dc.run(id).Steps[2]
+		mustEqual(t, "the step after a failed call", st.State+": "+st.Problem, "running: the receiver returned 503")
+		mustEqual(t, "it may have acted", st.MayHaveActed, true)
+
+		dc.act(NoteProgress{ID: id, Step: 2, Awaits: "its webhook"})
+		wantWords(t, "the next actions", strings.Join(drill.NextActions(dc.s, new(dc.run(id))), " "), "its webhook", "skip "+id+" --step promote")
+
+		wantWords(t, name, strings.Join(dc.act(end(id)).Warnings, " "), "may still act")
+		mustEqual(t, "the run has ended", new(dc.run(id)).Ended(), true)
+		mustEqual(t, "the stalls after the end", len(drill.Stalls(new(dc.run(id)))), 0)
+	}
+}
+
+func TestProgressWaitsForItsLevel(t *testing.T) {
+	dc := &drillCluster{testCluster: startCluster(t).withLevel(feature.RealRuns - 1), now: noon.UnixNano()}
+	dc.markUp("us", "eu", "ap")
+	dc.putPlan(planOf(stepOut, stepPromote))
+	dc.leaveCallsOpen()
+	id := dc.failOver()
+
+	dc.reject(apierr.Conflict, "feature level 19", NoteProgress{ID: id, Step: 2})
+	dc.reject(apierr.Conflict, "is not paused", SkipStep{ID: id, Step: "promote"})
+
+	dc.withLevel(feature.RealRuns)
+	dc.act(SkipStep{ID: id, Step: "promote"})
+	dc.wantRun(id, policy.DrillDone, allOfUS)
+}
+
+func TestRecordSaysWhoForcedADrain(t *testing.T) {
+	dc := newFailoverCluster(t, planOf(stepOut))
+	dc.markDown("eu", "ap")
+	id := dc.failOver()
+	dc.acceptChange(Change{Actor: "bob", Clock: dc.now, Body: RetryStep{ID: id, Force: true}})
+
+	err := Audit(dc.s, func(_ auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
+		wantWords(t, "the audit log", e.Actor+" "+string(after["drill/"+id]), "bob ", `"forced":["region/us (attempt 2)"]`)
+		return false
+	})
+	mustEqual(t, "the error", err, nil)
+
+	dc.leaderRound()
+	r := dc.run(id)
+	wantWords(t, "the report", drill.Markdown(new(drill.RealReport(dc.s, &r, drill.Report(&r)))), "bob forced the drain of region/us")
+}
+
+func TestRefusalsOfAPrimarysDrain(t *testing.T) {
+	dc := newDatabaseFailover(t, policy.DrainRefuse, planOf(stepOut, stepPromote))
+	dc.loseUS()
+	dc.reject(apierr.Unsafe, "meridian failover start, or promote another server first. You can drain these now: pool/us", PutControl{Target: "region/us", Action: policy.Drain})
+
+	dc.leaveCallsOpen()
+	dc.act(AbortDrill{ID: dc.failOver()})
+	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{roleVerdict("a", monitor.RolePrimary, 1)}})
+	dc.reject(apierr.Unsafe, "still works as the primary", StartFailover{"leave"})
+}
+
+func TestPlanWithWebhookIsNotToldToAddOne(t *testing.T) {
+	for want, plan := range map[string]policy.DrillPlan{policy.CheckOK: planOf(stepOut, stepPromote), policy.CheckWarn: planOf(stepOut)} {
+		dc := newDatabaseFailover(t, "", plan)
+		var got string
+		for _, c := range drill.Preflight(dc.s, &plan, "", dc.now) {
+			if c.Name == drill.CheckPrimary {
+				got += c.Result
+			}
+		}
+		mustEqual(t, "the check of the primary", got, want)
+	}
+}
+
+func TestPreviewNamesSwitchovers(t *testing.T) {
+	window := policy.DrillStep{Name: "settled", Window: true}
+	for _, out := range []policy.DrillStep{stepOut, stepSlowly} {
+		p := newDatabaseFailover(t, policy.DrainSwitchover, planOf(out, window, stepPromote)).preview()
+		wantWords(t, "the drain", p.Effects[1], "switchover of pool db from a, most likely to b")
+		wantWords(t, "the webhook", p.Effects[3], "does not know its effect")
+		wantWords(t, "the warning", p.Warnings[0].Text, "only cut off", "second primary")
+		mustEqual(t, "the primary afterwards", p.After.Primaries.Ref("db").Endpoint, "b")
+	}
+
+	dc := newDatabaseFailover(t, policy.DrainSwitchover, planOf(stepOut, window))
+	dc.loseUS()
+	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{lostVerdict("b"), lostVerdict("c")}})
+	p := dc.preview()
+	wantWords(t, "the drain without a successor", p.Effects[1], "switchover of pool db", "b is down")
+	wantWords(t, "the window without a successor", p.Effects[2], "pauses")
+
+	p = newDatabaseFailover(t, "", planOf(stepOut, stepPromote)).preview()
+	mustEqual(t, "the warnings with only a webhook", len(p.Warnings), 0)
+	mustEqual(t, "the primary with only a webhook", p.After.Primaries.Ref("db").Endpoint, "a")
+}
+
+func TestPreviewFollowsEarlierSteps(t *testing.T) {
+	dc := newFailoverCluster(t, planOf(stepOut, policy.DrillStep{Name: "next", Drain: []string{"region/eu"}}))
+	dc.markDown("ap")
+
+	p := dc.preview()
+	wantWords(t, "the first drain", p.Effects[1], "at once")
+	wantWords(t, "the second drain", p.Effects[2], "pauses, unless clients of www.example.com")
+}
+
+func TestAdviceFollowsTheOutage(t *testing.T) {
+	newOutage := func() (*drillCluster, func(plan string, words ...string) string) {
+		dc := newDatabaseFailover(t, "", planOf(stepOut, stepPromote))
+		dc.loseUS()
+		dc.now += int64(time.Minute)
+
+		return dc, func(want string, words ...string) string {
+			t.Helper()
+			plan, text := drill.NewSuggester(dc.s).Advise("region/us", nil, "")
+			mustEqual(t, "the plan", plan, want)
+			wantWords(t, "the advice", text, words...)
+			return text
+		}
+	}
+
+	dc, wantAdvice := newOutage()
+	wantAdvice("leave", "may only be cut off")
+
+	erring := policy.VerdictChange{Verdict: policy.Verdict{Check: "db/a@db", Status: policy.Down, Reach: policy.Erring, Standing: new(policy.ReplicationStatus)}}
+	local := policy.Verdict{Check: "us/a@web", Status: policy.Down, Ballots: []policy.Ballot{{Vantage: "local", Status: policy.Down}}}
+	dc.applyNow(PutMember{Member: policy.Member{ID: "local", Node: "local", Region: "us", Feature: feature.Latest}})
+	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{erring, {Verdict: local}}})
+	mustEqual(t, "the caveat for a site that is known to be down", strings.Contains(wantAdvice("leave"), "cut off"), false)
+
+	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{roleVerdict("b", monitor.RolePrimary, 2)}})
+	wantAdvice("", "writers have moved already: pool db to b")
+
+	dc, wantAdvice = newOutage()
+	dc.leaveCallsOpen()
+	id := dc.failOver()
+	wantAdvice("", "is running as failover "+id)
+
+	dc.act(AbortDrill{ID: id})
+	dc.act(DeleteControl{ID: dc.run(id).Steps[1].Controls[0]})
+	wantAdvice("", "has run for this outage as failover "+id+", which was aborted")
+
+	dc.now += int64(time.Hour)
+	dc.markUp("us")
+	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{roleVerdict("a", monitor.RolePrimary, 1)}})
+	dc.loseUS()
+	wantAdvice("leave")
+}
+
+func TestLiftWarnings(t *testing.T) {
+	dc := newDatabaseFailover(t, "", planOf(stepOut))
+	own := dc.applyNow(PutControl{Target: "region/ap", Action: policy.Drain}).Made
+	mustEqual(t, "the warnings for an ordinary drain", len(drill.LiftWarnings(dc.s, dc.s.Controls.Ref(own))), 0)
+
+	dc.loseUS()
+	drain := dc.run(dc.failOver()).Steps[1].Controls[0]
+	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{roleVerdict("b", monitor.RolePrimary, 2)}})
+
+	lagging := roleVerdict("a", monitor.RoleReplica, 2)
+	lagging.Verdict.Standing.Lagging = true
+	for _, c := range []struct {
+		verdict policy.VerdictChange
+		want    string
+	}{
+		{lostVerdict("a"), "database a of pool db is down"},
+		{roleVerdict("a", monitor.RolePrimary, 1), "database a of pool db claims to be a primary"},
+		{lagging, "database a of pool db lags"},
+		{roleVerdict("a", monitor.RoleReplica, 2), ""},
+	} {
+		dc.applyNow(RecordVerdicts{[]policy.VerdictChange{c.verdict}})
+		got := drill.LiftWarnings(dc.s, dc.s.Controls.Ref(drain))
+		wantWords(t, "the warnings", strings.Join(got, "\n"), "stale", c.want)
+		mustEqual(t, "a database is named", len(got) > 1, c.want != "")
+	}
+}

@@ -1,0 +1,59 @@
+package drill
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
+)
+
+func TestPromotionIsDatedWhenTheWritersMoved(t *testing.T) {
+	moved, reunion := time.Unix(1047, 0), time.Unix(1300, 0)
+	part := func(node string) policy.NodeDeparture {
+		return policy.NodeDeparture{Node: node, Index: 9, PublishedAt: reunion, MaxTTL: 5, ClosesAt: reunion.Add(time.Second)}
+	}
+	west := part("west")
+	west.MovedAt = moved
+
+	d := policy.Departures{Asked: []string{"east", "west"}, Items: []policy.Departure{{
+		Endpoint: "endpoint/db/a", Cause: policy.DeparturePromotion, By: "pool/db", Index: 9, DecidedAt: reunion, Nodes: []policy.NodeDeparture{part("east"), west},
+	}}}
+	reports, _ := Promotions(policy.NewState(), d, reunion.Add(time.Minute).UnixNano())
+	v := &reports[0]
+	(&FailureNotes{First: map[int64]int64{v.At.Decided: time.Unix(1000, 0).UnixNano()}}).AddFirstFailure(v)
+
+	got := Markdown(v)
+	for _, want := range []string{"53s after the first failure, for the clients of west", "east missed the decision", "the leader adopted the promotion"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is not in:\n%s", want, got)
+		}
+	}
+}
+
+func TestRecoveryTimeLeavesOutOnlyTheLostSite(t *testing.T) {
+	s := policy.NewState()
+	s.Feature = feature.RealRuns
+	s.Pools.Set("web", policy.Object[policy.Pool]{Spec: policy.Pool{Name: "web", Region: "us", Monitor: "m", Endpoints: []policy.Endpoint{{Name: "a"}}}})
+	s.Verdicts.Set("web/a@m", policy.Verdict{Status: policy.Down})
+	s.Members.Set("east", policy.Member{Node: "east", Region: "us"})
+
+	for missing, want := range map[string]time.Duration{"east": 8 * time.Second, "north": 0} {
+		began := time.Unix(1000, 0)
+		closed := began.Add(8 * time.Second)
+		r := policy.Drill{ID: "d1", Real: true, Phase: policy.DrillDone, Plan: policy.DrillPlan{Evacuate: []string{"pool/web"}}, EndedAt: closed.UnixNano(), Steps: []policy.DrillStepRun{
+			{Kind: policy.StepDrain, State: policy.StepDone, StartedAt: began.UnixNano(), Controls: []string{"c1"}},
+			{Kind: policy.StepWindow, State: policy.StepDone, EndedAt: closed.UnixNano(), Nodes: []string{missing}},
+		}}
+		d := policy.Departures{Asked: []string{"west"}, Missing: []string{missing}, Items: []policy.Departure{{
+			By: "control/c1", DecidedAt: began, Nodes: []policy.NodeDeparture{{Node: "west", PublishedAt: began, ClosesAt: closed}},
+		}}}
+
+		r, d = WithoutLostNodes(s, r, d)
+		v := RealReport(s, &r, AddNodeReports(Report(&r), &r, d))
+		if text := Markdown(&v); time.Duration(v.Reached) != want || !strings.Contains(text, missing) {
+			t.Errorf("without %s, the recovery time is %v, want %v and the node's name:\n%s", missing, v.Reached, want, text)
+		}
+	}
+}
