@@ -193,7 +193,11 @@ func (r *Recorder) Explain(v policy.EvacuationReport) (explained policy.Evacuati
 
 	st := r.archive.story()
 	for _, in := range st.incidents {
-		if slices.ContainsFunc(in.failures, failed) {
+		if at := slices.IndexFunc(in.failures, failed); at >= 0 {
+			if v.At.First == 0 { // the leader saw no probe fail, as after a promotion that nodes followed without one
+				notes := drill.FailureNotes{First: map[int64]int64{v.At.Decided: in.failures[at].First}}
+				notes.AddFirstFailure(&v)
+			}
 			return (&reporter{account: r.account(st, in)}).explain(r.State(), v)
 		}
 	}

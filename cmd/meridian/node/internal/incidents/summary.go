@@ -257,7 +257,12 @@ func (a *account) durationText(partial bool) string {
 	case partial:
 		lasted = "at least " + lasted
 	}
-	return fmt.Sprintf("The incident began at %s and lasted %s, until %s", began, lasted, a.timeText(a.To))
+
+	text := fmt.Sprintf("The incident began at %s and lasted %s, until %s", began, lasted, a.timeText(a.To))
+	if a.endedUnrepaired() {
+		text += ", when what had failed was out of service but had not recovered"
+	}
+	return text
 }
 
 // effectText says which clients a phase affected, what became of them and for how long. moved holds the clauses about
@@ -283,6 +288,8 @@ func (a *account) effectText(e *phase, moved []string) string {
 		lasted = "at least " + lasted
 	case e.uneven, e.Incident != "" && (len(e.Services) > 1 || a.narrowed):
 		lasted = "up to " + lasted
+	case e.State == assess.StateFallback && e.To >= a.To-second && a.endedUnrepaired():
+		lasted += " before what had failed was taken out of service"
 	}
 	if e.Lasted != 0 && e.Lasted < e.length()-skew {
 		lasted += " in all, with breaks, until " + a.timeText(e.To)

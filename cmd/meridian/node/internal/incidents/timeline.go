@@ -28,8 +28,10 @@ func event(at int64, kind, text string, targets ...string) api.IncidentEvent {
 // more than maxEvents, one event replaces those in the middle.
 func (a *account) timeline(s *policy.State) []api.IncidentEvent {
 	list := slices.Concat(a.operatorEvents(s), a.nodeEvents(), a.failureEvents(), a.effectEvents(), a.answerEvents())
+	failovers := a.failoverEvents(s)
+	list = append(list, failovers...)
 	if !a.isOpen() && !a.isCut() {
-		list = append(list, event(a.To, "end", "The incident ended"))
+		list = append(list, a.endEvent(s, failovers))
 	}
 
 	slices.SortStableFunc(list, func(x, y api.IncidentEvent) int { return x.At.Compare(y.At) })
@@ -40,6 +42,19 @@ func (a *account) timeline(s *policy.State) []api.IncidentEvent {
 		list = slices.Replace(list, from, to, omitted)
 	}
 	return list
+}
+
+// endEvent returns the event for the end of the incident. It follows the events of failovers, even of those that went on.
+func (a *account) endEvent(s *policy.State, failovers []api.IncidentEvent) api.IncidentEvent {
+	at := a.To
+	for _, e := range failovers {
+		at = max(at, nanos(e.At))
+	}
+
+	if at-a.To < second {
+		return event(at, "end", a.endText(s, ""))
+	}
+	return event(at, "end", a.endText(s, " at "+a.timeText(a.To)))
 }
 
 // failureEvents returns the events for the first failed probes, the verdicts and the recoveries.
