@@ -133,10 +133,9 @@ func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word stri
 				fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s is another %s of %s, and stays in place\n", v.Id, v.Action, v.Target)
 			}
 		}
-		if found[0].Id != args[0] && !breakGlass.Enabled {
-			if err := confirmLift(cmd, conn, found, yes || dryRun.Enabled); err != nil {
-				return err
-			}
+		byTarget := found[0].Id != args[0] && !breakGlass.Enabled
+		if err := confirmLift(cmd, conn, found, byTarget, yes || dryRun.Enabled); err != nil {
+			return err
 		}
 
 		if err := liftControls(cmd, g, conn, found, params, dryRun); err != nil || dryRun.Enabled {

@@ -12,15 +12,45 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// confirmLift warns if the controls that a target matches include one that the caller may not mean to lift. If that is a drain,
-// it asks first, but only if both input and output are terminals, because a script may have inherited one of them.
-func confirmLift(cmd *cobra.Command, conn *cli.Connection, found []api.Control, yes bool) error {
+// confirmLift warns if a control is the drain of a real failover, or if a target matches one that the caller may not mean to
+// lift. If that is a drain, it asks first, but only if both input and output are terminals, because a script may have
+// inherited one of them.
+func confirmLift(cmd *cobra.Command, conn *cli.Connection, found []api.Control, byTarget, yes bool) error {
+	var warnings []string
+	asks := false
+	if byTarget {
+		warnings, asks = unintendedLifts(cmd, conn, found)
+	}
+
+	for _, v := range found {
+		for _, text := range v.LiftWarnings {
+			asks = true
+			if !slices.Contains(warnings, "warning: "+text) {
+				warnings = append(warnings, "warning: "+text)
+			}
+		}
+	}
+
+	if asks && !yes && cli.IsTerminal(cmd.InOrStdin()) && cli.IsTerminal(cmd.OutOrStdout()) {
+		if len(found) > 1 {
+			warnings = append(warnings, "To lift only one, give its ID instead; see meridian get drains.")
+		}
+		return cli.Confirm(cmd, false, strings.Join(warnings, "\n"))
+	}
+
+	for _, text := range warnings {
+		fmt.Fprintln(cmd.ErrOrStderr(), text)
+	}
+	return nil
+}
+
+// unintendedLifts returns a warning for each control that is somebody else's or has yet to start, and reports whether one of
+// those is a drain.
+func unintendedLifts(cmd *cobra.Command, conn *cli.Connection, found []api.Control) (warnings []string, drains bool) {
 	caller, _, err := cli.Decode[api.Session](cli.ReadResponse(conn.GetSession(cmd.Context())))
 	isKnown := err == nil // a failure must not keep anybody from lifting a drain
 	anyActive := slices.ContainsFunc(found, isActive)
 
-	var warnings []string
-	asks := false
 	for _, v := range found {
 		owner := cmp.Or(v.ActorName, v.Actor)
 		if v.Drill != "" {
@@ -38,20 +68,9 @@ func confirmLift(cmd *cobra.Command, conn *cli.Connection, found []api.Control, 
 		}
 
 		warnings = append(warnings, fmt.Sprintf("warning: this %s %s of %s: %s, by %s, for %q", what, v.Action, targetList(v), v.Id, owner, v.Reason))
-		asks = asks || v.Action == "drain"
+		drains = drains || v.Action == "drain"
 	}
-
-	if asks && !yes && cli.IsTerminal(cmd.InOrStdin()) && cli.IsTerminal(cmd.OutOrStdout()) {
-		if len(found) > 1 {
-			warnings = append(warnings, "To lift only one, give its ID instead; see meridian get drains.")
-		}
-		return cli.Confirm(cmd, false, strings.Join(warnings, "\n"))
-	}
-
-	for _, text := range warnings {
-		fmt.Fprintln(cmd.ErrOrStderr(), text)
-	}
-	return nil
+	return warnings, drains
 }
 
 // isScheduled reports whether a control has yet to start.

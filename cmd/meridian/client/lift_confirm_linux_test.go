@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -15,6 +16,11 @@ func TestUndrainAsksFirst(t *testing.T) {
 	theirs := func(n teamNode) { n.drainAs(anna, "region/us-east") }
 	own := func(n teamNode) { n.drain("region/us-east") }
 	scheduled := func(n teamNode) { n.drain("region/us-east --in 1h") }
+	failover := func(n teamNode) {
+		s := n.State().Clone()
+		s.Drills.Set("d1", policy.Drill{ID: "d1", Real: true, Steps: []policy.DrillStepRun{{Controls: []string{controlsOf(t, n.addr)[0].Id}}}})
+		n.SetState(s)
+	}
 
 	for _, c := range []struct {
 		name        string
@@ -30,6 +36,9 @@ func TestUndrainAsksFirst(t *testing.T) {
 		{"with piped input", []func(teamNode){theirs}, "undrain region/us-east", "n", "in", false, true},
 		{"with piped output", []func(teamNode){theirs}, "undrain region/us-east", "n", "out", false, true},
 		{"one's own", []func(teamNode){own}, "undrain region/us-east", "n", "", false, true},
+		{"one's own failover", []func(teamNode){own, failover}, "undrain region/us-east", "n", "", true, false},
+		{"a failover, by ID", []func(teamNode){own, failover}, "lift ID", "n", "", true, false},
+		{"a failover, in a script", []func(teamNode){own, failover}, "undrain region/us-east", "n", "in", false, true},
 		{"only a scheduled one", []func(teamNode){scheduled}, "undrain region/us-east", "n", "", false, true},
 		{"a scheduled one beside an active one", []func(teamNode){own, scheduled}, "undrain region/us-east", "n", "", true, false},
 	} {
@@ -58,6 +67,9 @@ func TestUndrainAsksFirst(t *testing.T) {
 		execute(t.Context(), append(strings.Fields(line), "--addr", n.addr, "--token", webtest.Token), in, out, &errs)
 		if asks, lifts := strings.Contains(errs.String(), "Continue?"), n.State().Controls.Len() == 0; asks != c.asks || lifts != c.lifts {
 			t.Errorf("%s: asked %v and lifted %v, want %v and %v\n%s", c.name, asks, lifts, c.asks, c.lifts, &errs)
+		}
+		if warns := strings.Contains(errs.String(), "may be stale"); warns != strings.Contains(c.name, "failover") {
+			t.Errorf("%s: warned of stale data: %v\n%s", c.name, warns, &errs)
 		}
 	}
 }

@@ -157,6 +157,9 @@ func printWork(w io.Writer, work []api.StatusWork, more int) {
 	label := "Running"
 	for _, v := range work {
 		fmt.Fprintf(w, "%-9s %s (%s)\n", label, v.Summary, v.Detail)
+		if v.Stall != "" {
+			fmt.Fprintf(w, "%-9s %s\n", "", v.Stall)
+		}
 		label = ""
 	}
 	if more > 0 {
@@ -185,6 +188,8 @@ func printProblem(w io.Writer, p api.StatusProblem, base string) {
 	fmt.Fprintf(w, "%s%s\n%s", indent, next, indent)
 	if p.Plan != "" {
 		fmt.Fprintf(w, "%s. To run it: meridian failover start %s --reason outage\n%s", p.PlanText, p.Plan, indent)
+	} else if p.PlanText != "" {
+		fmt.Fprintf(w, "%s\n%s", p.PlanText, indent)
 	}
 
 	const maxServices = 3

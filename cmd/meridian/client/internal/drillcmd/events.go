@@ -74,7 +74,7 @@ func eventText(r api.Drill, n api.DrillNote) string {
 // isHeldUp reports whether a step waits for something that the timeline does not name.
 func isHeldUp(st api.DrillStepRun) bool {
 	awaitsWindow := st.Kind == policy.StepWindow || st.Kind == policy.StepUntilBelow
-	return awaitsWindow && st.WaitingFor != "" && !strings.HasPrefix(st.WaitingFor, drill.AwaitedCaches)
+	return (awaitsWindow || st.Stalled) && st.WaitingFor != "" && !strings.HasPrefix(st.WaitingFor, drill.AwaitedCaches)
 }
 
 // printBypasses warns of the hosts and zones whose clients a run cannot move.

@@ -39,8 +39,11 @@ func failoverSkipCommand(g *cli.GlobalFlags) *cobra.Command {
 		return conn.SkipDrillStep(ctx, id, &params)
 	})
 
-	c.Short = "Go on without the step at which a failover is paused"
-	c.Flags().StringVar(&params.Step, "step", "", stepUsage+", or to skip one that still waits")
+	c.Short = "Go on without a step of a failover that is paused or still running"
+	c.Long = `Go on without the step at which a failover is paused, or with --step, without one that is still
+running. If its webhook is being called, Meridian hangs up, but the call may still act.`
+
+	c.Flags().StringVar(&params.Step, "step", "", stepUsage+", or to skip one that is still running")
 	return c
 }
 

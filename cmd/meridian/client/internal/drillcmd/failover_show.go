@@ -110,7 +110,7 @@ func printFailover(out io.Writer, r api.Drill) {
 	fmt.Fprintln(out)
 
 	for _, st := range r.Steps {
-		if st.WaitingFor != "" {
+		if st.WaitingFor != "" && !st.Stalled { // the next actions name a stalled step
 			fmt.Fprintf(out, "Step %s waits for %s.\n", st.Name, st.WaitingFor)
 		}
 	}
@@ -166,7 +166,7 @@ func followFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection
 	}
 }
 
-// failoverEvents returns a line for each event of a run so far, and for an approval that it waits for.
+// failoverEvents returns a line for each event of a run so far, for an approval that it waits for, and for stalled steps.
 func failoverEvents(r api.Drill) (lines []string) {
 	for _, n := range r.Timeline {
 		if n.Code == "step-started" {
@@ -181,6 +181,10 @@ func failoverEvents(r api.Drill) (lines []string) {
 		if st.Kind == "approval" && st.WaitingFor != "" {
 			lines = append(lines, "Waiting for "+st.WaitingFor)
 		}
+	}
+
+	if !r.Over && r.Phase != api.DrillPhasePaused {
+		lines = append(lines, r.Next...)
 	}
 	return lines
 }
