@@ -59,7 +59,13 @@ export default {
       await s.look(page, 'aborted')
       assert.deepEqual(await drained(), ['region/us-east'])
 
-      await s.confirm(page, 'Lift', { reason: 'the data is current again' })
+      await s.confirm(page, 'Lift', {
+        reason: 'the data is current again',
+        async fill(box) {
+          await s.sees(box.getByText('so its data may be stale'))
+          await s.look(page, 'lift')
+        },
+      })
       assert.deepEqual(await drained(), [])
     })
 

@@ -1,3 +1,4 @@
+import { Alert, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 
@@ -25,26 +26,45 @@ export default function LiftFacts({ controls }: { controls: Control[] }) {
   const partial = !servers.of(first.target) && (first.covers?.count ?? 0) > endpoints.length
 
   return (
-    <dl className="remedy">
-      <div>
-        <dt>Covers</dt>
-        <dd>
-          {partial ? `${names.slice(0, 5).join(', ')} and any others there` : some(names, 5) || 'no server'}
-          {services.length > 0 && `, for ${some(services, 5)}`}
-        </dd>
-      </div>
-      <div>
-        <dt>Set by</dt>
-        <dd>
-          <span>
-            <Actor id={first.actor} name={first.actorName} />, <Time at={first.createdAt} />
-          </span>
-        </dd>
-      </div>
-      <div>
-        <dt>Why</dt>
-        <dd>{first.reason}</dd>
-      </div>
-    </dl>
+    <>
+      <StaleData controls={controls} />
+      <dl className="remedy">
+        <div>
+          <dt>Covers</dt>
+          <dd>
+            {partial ? `${names.slice(0, 5).join(', ')} and any others there` : some(names, 5) || 'no server'}
+            {services.length > 0 && `, for ${some(services, 5)}`}
+          </dd>
+        </div>
+        <div>
+          <dt>Set by</dt>
+          <dd>
+            <span>
+              <Actor id={first.actor} name={first.actorName} />, <Time at={first.createdAt} />
+            </span>
+          </dd>
+        </div>
+        <div>
+          <dt>Why</dt>
+          <dd>{first.reason}</dd>
+        </div>
+      </dl>
+    </>
+  )
+}
+
+/** What to check before the drain of a real failover is lifted. */
+function StaleData({ controls }: { controls: Control[] }) {
+  const warnings = [...new Set(controls.flatMap((c) => c.liftWarnings ?? []))]
+  if (warnings.length === 0) return null
+
+  return (
+    <Alert color="yellow" variant="light" title="Check the old site's data first">
+      {warnings.map((text) => (
+        <Text key={text} size="sm">
+          {text.charAt(0).toUpperCase() + text.slice(1)}.
+        </Text>
+      ))}
+    </Alert>
   )
 }

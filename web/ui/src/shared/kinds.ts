@@ -62,6 +62,7 @@ const phrases: Record<string, string> = {
   'failover.skip': 'skipped a step of failover %',
   'drill.outage': 'simulated an outage of %',
   'drill.detect': 'a simulated outage was detected',
+  'drill.progress': 'run % recorded its progress',
   'drill.judge': 'run % recorded a finding',
   'drill.step': 'run % advanced',
   'drill.result': 'run % recorded a result',

@@ -36,6 +36,35 @@ export function PausedStep({ run, step }: StepProps) {
   )
 }
 
+/** A step that has made no progress for a minute. */
+export function StalledStep({ run, step }: StepProps) {
+  return (
+    <Alert variant="light" color="yellow" title={`Step ${step.name} has made no progress for a minute or more`}>
+      <Stack gap="xs">
+        <Text size="sm">It waits for {step.waitingFor}.</Text>
+        <Text size="sm">
+          To go on without it: <code>{`meridian failover skip ${run.id} --step ${step.name}`}</code>
+        </Text>
+        <Group gap="xs">
+          <Skip run={run} step={step} />
+        </Group>
+      </Stack>
+    </Alert>
+  )
+}
+
+/** Warns before an action ends steps whose webhooks are being called. */
+export function CallsInFlight({ steps }: { steps: readonly StepRun[] }) {
+  const names = steps.filter((step) => step.kind === 'webhook' && step.state === 'running').map((step) => step.name)
+  if (names.length === 0) return null
+
+  return (
+    <Alert color="yellow" variant="light" title="A call in flight may still act">
+      The webhook of step {names.join(' and ')} is being called. Meridian hangs up, but cannot stop the receiver.
+    </Alert>
+  )
+}
+
 function Retry({ run, step, force }: StepProps & { force?: boolean }) {
   const [override, setOverride] = useState<string[]>([])
   const params = { path: { id: run.id }, query: { step: step.name, force } }
@@ -96,6 +125,7 @@ export function Skip({ run, step }: StepProps) {
         The later steps run without it.
         {step.kind === 'drain' && ' Clients can stay at its targets, or return there, until you drain those yourself.'}
       </Text>
+      <CallsInFlight steps={[step]} />
     </ConfirmAction>
   )
 }
@@ -115,6 +145,7 @@ export function Abort({ run }: { run: Drill }) {
       run={(reason) => abort.mutateAsync(reason)}
     >
       <Text size="sm">No further step runs. The drains stay, and nothing that a webhook did is undone.</Text>
+      <CallsInFlight steps={run.steps} />
     </ConfirmAction>
   )
 }

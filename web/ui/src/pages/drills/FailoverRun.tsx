@@ -9,20 +9,21 @@ import { LiftAction } from '../../shared/Drain'
 import { Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { Time } from '../../shared/Time'
+import { Advice } from './Advice'
 import { Countdown } from './Clock'
 import css from './Drills.module.css'
 import { PlanName } from './EditPlan'
-import { Abort, Approve, PausedStep, Skip } from './FailoverActions'
+import { Abort, Approve, PausedStep, Skip, StalledStep } from './FailoverActions'
 import { Result } from './Result'
 import { Bypass, RunChecks } from './RunChecks'
 import { Notes, Steps } from './Steps'
 import type { Drill } from './words'
 
-const waitingKinds = new Set(['lower-ttl', 'window', 'until-below', 'wait', 'wait-for'])
+const guardKinds = new Set(['approval', 'preflight'])
 
 /** The page of a real failover. It leads with what an operator has to decide. */
 export function FailoverRun({ run }: { run: Drill }) {
-  const waiting = run.steps.find((step) => step.state === 'running' && waitingKinds.has(step.kind))
+  const waiting = run.steps.find((step) => step.state === 'running' && !step.stalled && !guardKinds.has(step.kind))
 
   return (
     <Page
@@ -42,6 +43,11 @@ export function FailoverRun({ run }: { run: Drill }) {
         .filter((step) => step.paused)
         .map((step) => (
           <PausedStep key={step.name} run={run} step={step} />
+        ))}
+      {run.steps
+        .filter((step) => step.stalled)
+        .map((step) => (
+          <StalledStep key={step.name} run={run} step={step} />
         ))}
       {run.over && <Outcome run={run} />}
       {run.steps.some((step) => step.state === 'running') && (
@@ -96,18 +102,6 @@ export function FailoverRun({ run }: { run: Drill }) {
         </div>
       </div>
     </Page>
-  )
-}
-
-/** A sentence that may end in a command. */
-function Advice({ text }: { text: string }) {
-  const [words, command] = text.split(/(?<=: )(meridian .*)/)
-
-  return (
-    <Text size="sm">
-      {words}
-      {command && <code>{command}</code>}
-    </Text>
   )
 }
 

@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Go } from '../../shared/Go'
 import { Panel } from '../../shared/Panel'
 import { Time } from '../../shared/Time'
+import { Advice } from './Advice'
 import { runsQuery } from './history'
 import { Result } from './Result'
 
@@ -20,15 +21,18 @@ export function Failovers({ plan, open }: { plan?: string; open?: boolean }) {
       <ul className="plainlist">
         {runs.map((run) => (
           <li key={run.id} className="change">
-            <Group gap="xs">
-              <Go to="/drills/$id" params={{ id: run.id }} className="mono">
-                {run.id}
-              </Go>
-              <Result phase={run.phase} />
-              <Text size="sm">
-                {run.plan.name}: {run.reason}
-              </Text>
-            </Group>
+            <div>
+              <Group gap="xs">
+                <Go to="/drills/$id" params={{ id: run.id }} className="mono">
+                  {run.id}
+                </Go>
+                <Result phase={run.phase} />
+                <Text size="sm">
+                  {run.plan.name}: {run.reason}
+                </Text>
+              </Group>
+              {!run.over && run.next?.map((text) => <Advice key={text} text={text} />)}
+            </div>
             <Text size="xs" c="dimmed">
               <Time at={run.createdAt} />
             </Text>

@@ -16,6 +16,7 @@ import css from './Drills.module.css'
 import { EditPlan, PlanName } from './EditPlan'
 import { FailoverRun } from './FailoverRun'
 import { outageStart } from './findings'
+import { CallsInFlight } from './FailoverActions'
 import { Result } from './Result'
 import { Bypass, RunChecks } from './RunChecks'
 import { Notes, Steps, Track } from './Steps'
@@ -103,6 +104,7 @@ function Abort({ drill }: { drill: Drill }) {
     <ConfirmAction label="Abort" title={`Abort ${drill.id}, ${drill.plan.title || drill.plan.name}?`} does={(why) => ({ curl: { method: 'POST', path: `/drills/${drill.id}/abort`, reason: why }, cli: `drill abort ${drill.id}${because(why)}` })} needs="operator" reason="optional" button={{ color: 'red', variant: 'light' }} run={(r) => abort.mutateAsync(r)}>
       <Text size="sm">{out.length > 0 ? <>Aborting immediately restores <b className="mono">{out.join(', ')}</b>. New connections return as their cached answers expire.</> : 'The drill has not moved any traffic yet, so no clients are affected.'}</Text>
       {drill.steps.some((s) => s.kind === 'webhook' && s.state === 'done') && <Text size="sm">Aborting does not undo what the drill’s webhooks did in other systems, so check those yourself.</Text>}
+      <CallsInFlight steps={drill.steps} />
     </ConfirmAction>
   )
 }

@@ -2,7 +2,7 @@ import type { Schemas } from '../../api/client'
 
 export type Check = Schemas['DrillCheck']
 
-const unchecked = ['unmonitored', 'unreported-load', 'unseen-errors', 'unresolved']
+const unchecked = ['unmonitored', 'unreported-load', 'unseen-errors', 'unresolved', 'unmeasured-traffic', 'lost-nodes']
 const takesOut = ['outage', 'drain', 'force-down', 'ignore-vantage', 'silence-node']
 
 /** Reports whether a check says what the drill could not see. */

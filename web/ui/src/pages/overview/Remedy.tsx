@@ -88,15 +88,17 @@ export function Remedy({ trouble }: { trouble: Trouble }) {
           <ManualLink href={manual}>More in the manual</ManualLink>
         </span>
       </Fact>
-      {trouble.plan && (
+      {trouble.planText && (
         <Fact name="Plan">
           <div>{trouble.planText}.</div>
-          <span className="spaced">
-            <StartFailover plan={trouble.plan} />
-            <Go to="/drills/plans/$name" params={{ name: trouble.plan }}>
-              Open the plan
-            </Go>
-          </span>
+          {trouble.plan && (
+            <span className="spaced">
+              <StartFailover plan={trouble.plan} />
+              <Go to="/drills/plans/$name" params={{ name: trouble.plan }}>
+                Open the plan
+              </Go>
+            </span>
+          )}
         </Fact>
       )}
     </dl>
