@@ -27,6 +27,10 @@ type Alarm struct {
 	Severity Severity `json:"severity"`
 	Text     string   `json:"text"`
 	Members  []string `json:"members,omitempty"` // in a cluster's status, the members that have the problem
+
+	// Regions and Services are those that the problem affects, if the node that raises it knows. They route its notice.
+	Regions  []string `json:"-"`
+	Services []string `json:"-"`
 }
 
 // Alarms lists the problems of a node or cluster that need an operator's attention.

@@ -17,6 +17,9 @@ const (
 // then, and this only lets their peers ask once more.
 const silentDelay = 8 * time.Second
 
+// splitDelay is the delay of [RegionsSplit]. Clients fail meanwhile, and a link that merely loses packets is heard within it.
+const splitDelay = 15 * time.Second
+
 // The effects of [FileBroken] that alter a node's answers. Released nodes send these words, so they must stay.
 const (
 	WithoutPlaces = "this node locates clients with the built-in data"
@@ -90,6 +93,13 @@ var (
 		Code: "few-nameservers", Severity: critical, Audience: Receivers, Delay: silentDelay,
 		Meaning: "An edge is lost, and fewer than half of all nameservers are left, or fewer than two. Voters count too.",
 		Remedy:  "Bring edges back, or remove those that are gone. A confirmed edge still counts as lost.",
+	})
+	RegionsSplit = declare(Kind{
+		Code: "regions-split", Severity: critical, Audience: Receivers, Delay: splitDelay,
+		Meaning: "The voters of two regions have lost each other, but both still report to the leader. One region no longer reaches " +
+			"the other's servers, and its clients are still sent there.",
+		Remedy: "Repair the link, and leave the databases as they are. If the application may run on both sides, " +
+			"[stop the witness meanwhile](/docs/recipes/two-data-centres#when-the-link-is-cut).",
 	})
 	LargePacketsLost = declare(Kind{
 		Code: "large-packets-lost", Severity: warning,

@@ -39,6 +39,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/requests"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/split"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/status"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stops"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stranded"
@@ -133,6 +134,7 @@ type Node struct {
 	freshness    *freshness.Tracker
 	stranded     *stranded.Guard
 	paths        *pathmtu.Checker
+	split        *split.Watcher
 	losses       *losses.Watcher
 	admission    *admission.Gate
 	upgradeTimer leader.UpgradeTimer

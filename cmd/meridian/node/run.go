@@ -257,6 +257,7 @@ func (n *Node) steps() []timing.Step {
 		return append(steps, n.link.Steps()...)
 	}
 
+	steps = append(steps, n.split.Steps()...)
 	return append(steps,
 		timing.Step{Interval: time.Second, Do: freeze},
 		timing.Step{Interval: time.Second, Do: func(context.Context) { n.vantage.UpdateDissent() }},

@@ -21,6 +21,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/pathmtu"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/split"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/status"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stops"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stranded"
@@ -126,6 +127,12 @@ func (n *Node) connectIsland() {
 // membership manager, and the checker of DNS addresses.
 func (n *Node) connectLinks() {
 	n.paths = &pathmtu.Checker{Others: n.replicationPaths, Send: n.port.CallApart}
+	n.split = &split.Watcher{
+		ID: n.id.Get, State: n.State, Snapshot: n.publisher.Snapshot, Opinions: n.vantage.OwnOpinions,
+		Silence: n.vantage.Reports.Silence, Dir: n.dir, Log: n.log,
+	}
+	n.split.Load()
+
 	n.stranded = &stranded.Guard{
 		Grace: time.Duration(n.cfg.Cluster.Grace), State: n.State, Peers: n.peers, Intake: n.members.Intake,
 		Answers: n.dnsReach.Answers, Withhold: n.dns.SetWithheld, Log: n.log,
@@ -204,6 +211,7 @@ func (n *Node) connectAlerting() {
 		Clock: n.clock, Certificates: n.Certificates, VoterLacksLeader: n.island.VoterLacksLeader, Stranded: n.stranded,
 		ProberStalled: func() bool { return n.status.Stalls().Prober != nil },
 		Answers:       n.dnsReach.Answers,
+		RaftLeader:    n.members.RaftLeader,
 		Edge:          n.cfg.Edge,
 	}
 }
@@ -248,7 +256,7 @@ func (n *Node) connectStatus() {
 		Port: n.port, Peers: n.peers, Members: n.members, Leaders: n.leaders, Freshness: n.freshness,
 		Upgrade: &n.upgradeTimer, DNS: n.dns, DNSReach: n.dnsReach, Publisher: n.publisher, Outgoing: n.outgoing,
 		BreakGlass: n.breakGlass, Vantage: n.vantage, Crashes: n.crashes, Losses: n.losses, Admission: n.admission,
-		Stranded: n.stranded, Paths: n.paths, EdgeSetting: n.edgeSetting, RefreshVotes: n.refreshVotes,
+		Stranded: n.stranded, Paths: n.paths, Split: n.split, EdgeSetting: n.edgeSetting, RefreshVotes: n.refreshVotes,
 		Wall: func() time.Time { return n.wall() },
 	}
 }

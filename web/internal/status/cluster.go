@@ -125,6 +125,9 @@ func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 		case alarm.FewNameservers.Is(a):
 			p.rank, p.Tone = rankCritical, toneDown
 			p.Manual = manualEdges
+		case alarm.RegionsSplit.Is(a):
+			p.rank, p.Tone = rankCritical, toneDown
+			p.Manual = "/docs/recipes/two-data-centres#when-the-link-is-cut"
 		case a.Severity == policy.SeverityCritical:
 			p.rank, p.Tone = rankCritical, toneDown
 		case alarm.EdgesLost.Is(a):

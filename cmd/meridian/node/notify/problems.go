@@ -170,6 +170,7 @@ func (p Problems) byCause(s *policy.State, conds conditions) map[string]*watched
 
 		w := add(alarmKey+a.Code, "member", "alarm", string(a.Severity), a.Text)
 		w.Witnesses = append(w.Witnesses, a.Members...)
+		w.Regions, w.Services = union(w.Regions, a.Regions), append(w.Services, a.Services...)
 		if a.Members == nil { // those of the cluster can only be counted
 			w.Witnesses = append(w.Witnesses, fmt.Sprint("#", len(texts[w.Key])))
 		}

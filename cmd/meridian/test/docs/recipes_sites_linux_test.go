@@ -54,13 +54,22 @@ func testSites(t *testing.T, placement ...string) {
 		t.Log("the link is cut")
 		s.cut(func(a, b string) bool { return a == "east" && b == "west" })
 		if hasWitness {
-			s.awaitOutput("west", "get health orders/pg1 -o json", `"down"`)
+			s.awaitPage(`link between regions east and west is cut: west \(ns2\) cannot reach the servers of pools app-east, orders in east`)
+			s.awaitAnswer("west", appName, eastApp)
 		} else {
 			s.awaitAnswer("west", appName, westApp)
 			s.awaitOutput("west", "get primaries", "no primary")
 		}
 		s.awaitAnswer("east", appName, eastApp)
 		s.write("east", primary, eastDB)
+
+		if hasWitness {
+			t.Log("the witness is stopped")
+			s.nodes[2].stop()
+			s.nodes[2].stop = nil
+			s.awaitAnswer("west", appName, westApp)
+			s.awaitAnswer("east", appName, eastApp)
+		}
 		s.awaitWhole()
 
 		t.Log("west is lost")

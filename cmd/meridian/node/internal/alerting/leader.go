@@ -35,12 +35,12 @@ func (w *Watcher) RegisterHandlers(port *peer.Port) {
 
 // leader returns the leader, which delivers the notifications, and reports whether that is this node.
 func (w *Watcher) leader() (m policy.Member, self bool, err error) {
-	store := w.Members.RaftStore()
-	if store == nil {
+	id, running := w.RaftLeader()
+	if !running {
 		return m, false, apierr.Errorf(apierr.Unavailable, "this node cannot reach a leader: %s", w.Members.Problem())
 	}
 
-	m, ok := w.State().Members.Get(store.Status().Leader)
+	m, ok := w.State().Members.Get(id)
 	if !ok {
 		return m, false, apierr.Errorf(apierr.Unavailable, "there is no leader, so receivers are told only of that")
 	}

@@ -55,7 +55,8 @@ type Watcher struct {
 	ProberStalled func() bool
 	Answers       func(context.Context, policy.Member) bool // reports whether another node answers a DNS query
 
-	VoterLacksLeader func() bool // reports whether another voter that this node reaches has no leader
+	RaftLeader       func() (id string, running bool) // as [membership.Manager.RaftLeader]
+	VoterLacksLeader func() bool                      // reports whether another voter that this node reaches has no leader
 }
 
 // Run watches until ctx is done.

@@ -49,6 +49,7 @@ const (
 	GeoCopyFile  = "geo/database.mmdb"
 	ASNCopyFile  = "geo/asn.mmdb"
 	AnsweredFile = "dns-answered.json" // the other nodes' DNS addresses that have answered this one
+	ReachedFile  = "reached.json"      // the pools in other regions that have replied to this node's probes
 )
 
 // A damaged file does not stop a node from starting if its content can be had from another file, the state or other

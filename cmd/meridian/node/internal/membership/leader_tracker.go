@@ -17,6 +17,14 @@ func (m *Manager) RefreshLeader() {
 	}
 }
 
+// RaftLeader returns the ID of the leader that Raft follows now, or "", and reports whether Raft is running.
+func (m *Manager) RaftLeader() (id string, running bool) {
+	if store := m.store.Load(); store != nil {
+		return store.Status().Leader, true
+	}
+	return "", false
+}
+
 // LeaderDeps holds the dependencies of a [LeaderTracker]. The callbacks run while the tracker is locked.
 type LeaderDeps struct {
 	State     func() *policy.State

@@ -37,6 +37,17 @@ type StatusReply struct {
 
 	Withholding bool     `json:"withholding,omitempty"` // it gives no DNS answers, on purpose
 	Stalled     []string `json:"stalled,omitempty"`     // the IDs of the nodes that its large messages do not reach
+
+	Site *SiteView `json:"site,omitempty"` // nil for an edge or agent; earlier releases do not say
+}
+
+// SiteView is what a voter sees of the other regions.
+type SiteView struct {
+	Unheard    []string `json:"unheard,omitempty"`    // the IDs of the voters whose reports have stopped
+	ReachesOwn bool     `json:"reachesOwn,omitempty"` // it reaches a working server in its own region
+	// Unreachable holds, by region, the pools that it has reached before and no longer does, although they work and get
+	// its region's clients.
+	Unreachable map[string][]string `json:"unreachable,omitempty"`
 }
 
 // DNSCheck is the result of one node's queries to another's DNS address.

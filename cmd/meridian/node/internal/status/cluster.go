@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/pathmtu"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/split"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stops"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/policy"
@@ -250,6 +251,7 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 	var dns policy.Alarms
 	svc.DNSReach.AddAlarms(found.replies, &dns)
 	alarms.AddNameserverAlarms(c, dns.Coded, svc.withholding(found.replies), time.Now())
+	split.AddAlarms(s, c.Leader, found.replies, &c.Amiss)
 	pathmtu.AddAlarm(found.replies, svc.Peers.Silence, &c.Amiss)
 	svc.Members.AddSplitAlarms(&c.Amiss)
 	alarms.AddRekey(s, svc.Clock.Now(s), &c.Amiss)

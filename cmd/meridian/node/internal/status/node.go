@@ -59,6 +59,9 @@ func (svc *Service) reply(req rpc.StatusRequest) rpc.StatusReply {
 		Withholding:  svc.Stranded.Withholding(),
 		Stalled:      svc.Paths.Stalled(),
 	}
+	if !svc.Config.Edge {
+		reply.Site = svc.Split.View()
+	}
 	if req.EdgeChecks {
 		reply.DNSChecks = svc.DNSReach.Results()
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/reload"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/split"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stranded"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
@@ -59,6 +60,7 @@ type Service struct {
 	Freshness *freshness.Tracker
 	Stranded  *stranded.Guard
 	Paths     *pathmtu.Checker
+	Split     *split.Watcher
 	Losses    *losses.Watcher
 	Upgrade   *leader.UpgradeTimer
 	Admission *admission.Gate

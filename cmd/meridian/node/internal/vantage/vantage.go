@@ -110,6 +110,17 @@ func (v *Vantage) OwnReport(level int) policy.Report {
 	return r
 }
 
+// OwnOpinions returns the checks of s, and this node's opinion of each. It returns none while the node does not vote.
+func (v *Vantage) OwnOpinions(s *policy.State) ([]policy.Check, []policy.Opinion) {
+	list := v.Checks(s)
+	for _, r := range v.Reports.Opinions(s, list) {
+		if r.Vantage == v.ID() && !r.Abstaining && r.Age <= health.DefaultFreshFor {
+			return list.Checks, r.Opinions
+		}
+	}
+	return nil, nil
+}
+
 // AddReport records a report, which may be this node's own, and has the other vantages confirm the new failures in it.
 func (v *Vantage) AddReport(r policy.Report) {
 	keys := v.Reports.Add(r)
