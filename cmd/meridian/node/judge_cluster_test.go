@@ -31,7 +31,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -44,8 +43,10 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// simElection is how long an election takes.
-const simElection = 2 * time.Second
+const (
+	simElection = 2 * time.Second // how long an election takes
+	simHandover = 6 * time.Second // how long a leader keeps the lead with a broken link
+)
 
 var errSimNetwork = errors.New("the network is cut")
 
@@ -56,6 +57,8 @@ type simVantage struct {
 	region int
 	agent  bool
 	edge   *simEdge // nil unless it is one
+
+	witness bool
 
 	ctx     context.Context // of its process
 	stop    context.CancelFunc
@@ -83,6 +86,7 @@ type simLog struct {
 
 	leader  *simVantage // nil if there is none
 	vacant  time.Time   // since when there has been no leader
+	widest  time.Time   // when the leader last reached as many voters as any other
 	resign  context.CancelFunc
 	duties  *leader.Duties
 	steps   []timing.Step // of the leader
@@ -160,6 +164,10 @@ func (j *simJudge) elect() {
 		j.resign()
 	}
 
+	if j.paged && j.leader != nil {
+		j.handOver()
+	}
+
 	for _, i := range j.rand.Perm(len(j.voters)) {
 		if v := j.voters[i]; j.leader == nil && time.Since(j.vacant) >= simElection && !v.lagging && j.hasMajority(v) {
 			j.logf("%s leads", v.name)
@@ -175,6 +183,23 @@ func (j *simJudge) elect() {
 		}
 		v.led = st.Leader != "" && !v.lagging
 		v.leaders.Update(st)
+	}
+}
+
+// handOver passes the lead to a voter that reaches more voters, once that has lasted for simHandover. j.mu must be held.
+func (j *simJudge) handOver() {
+	reach := func(v *simVantage) int {
+		return len(slices.DeleteFunc(slices.Clone(j.voters), func(other *simVantage) bool { return !j.connected(v, other) }))
+	}
+
+	best := slices.MaxFunc(j.voters, func(a, b *simVantage) int { return reach(a) - reach(b) })
+	switch {
+	case reach(best) == reach(j.leader):
+		j.widest = time.Now()
+	case time.Since(j.widest) >= simHandover:
+		j.logf("%s hands over to %s", j.leader.name, best.name)
+		j.resign()
+		j.lead(best)
 	}
 }
 
@@ -201,6 +226,10 @@ func (j *simJudge) lead(v *simVantage) {
 	runner.Incidents = v.incidents
 	j.steps = slices.Concat(j.duties.Steps(), runner.Steps())
 	j.steps = append(j.steps, timing.Step{Interval: hostnames.ResolveInterval, Do: func(ctx context.Context) { v.hostnames.CommitResolutions(ctx, term) }})
+
+	if ctx, n := j.leading, v.Node; j.paged {
+		j.running.Go(func() { n.notifier.RunDelivery(ctx, n.Changed) })
+	}
 }
 
 // runSteps runs the steps that are due at a tick. Those with a shorter interval than a tick run once.
@@ -280,6 +309,10 @@ func (j *simJudge) handleCall(ctx context.Context, from *simVantage, addr, name 
 		reply = to.stops.Contacts(from.name, struct{}{})
 	case incidents.CallSegments:
 		reply = to.incidents.Segments(from.name, in.(incidents.SegmentsRequest))
+	case "status":
+		reply = j.statusOf(to)
+	case "problems":
+		reply = to.notifier.OpenProblems()
 	case "window":
 		reply = to.windows.LocalWindows(ctx, in.(window.Request))
 	case "settle":
@@ -310,7 +343,7 @@ func (simConnection) Close() error { return nil }
 
 // addVantage starts a node or an agent.
 func (j *simJudge) addVantage(name string, region int, agent bool) {
-	v := &simVantage{name: name, region: region, agent: agent}
+	v := &simVantage{name: name, region: region, agent: agent, witness: j.witness && !agent && len(j.voters) == len(j.nodes)-1}
 	j.vantages = append(j.vantages, v)
 	if !agent {
 		j.voters = append(j.voters, v)
@@ -320,13 +353,21 @@ func (j *simJudge) addVantage(name string, region int, agent bool) {
 
 // addMember records a new member, and starts it.
 func (j *simJudge) addMember(v *simVantage) {
-	_, err := j.commit(change.Change{Actor: "test", Body: change.PutMember{Member: policy.Member{
+	m := policy.Member{
 		ID: v.name, Node: v.name, Cluster: v.name + ":7300", Region: fmt.Sprint("r", v.region), Feature: feature.Latest,
-		Agent: v.agent, Edge: v.edge != nil, Voter: !v.agent && v.edge == nil,
-	}}})
+		Agent: v.agent, Edge: v.edge != nil, Witness: v.witness, Voter: !v.agent && v.edge == nil,
+	}
+	if j.paged {
+		m.Cluster = fmt.Sprintf("45.33.%d.%d:7300", v.region, 10+len(j.servers)) // beside simClient
+	}
+	if j.paged && !v.witness {
+		m.DNS = []string{alarms.HostOf(m.Cluster) + ":53"}
+	}
+
+	_, err := j.commit(change.Change{Actor: "test", Body: change.PutMember{Member: m}})
 	simCheck(err)
 
-	j.byName[v.name] = v
+	j.byName[v.name], j.byName[alarms.HostOf(m.Cluster)] = v, v
 	if !v.agent {
 		j.servers = append(j.servers, v)
 	}
@@ -336,7 +377,7 @@ func (j *simJudge) addMember(v *simVantage) {
 // startProcess creates and starts a member's components. stored is the state on its disk, or nil.
 func (j *simJudge) startProcess(v *simVantage, stored *policy.State) {
 	name, log := v.name, slog.New(slog.DiscardHandler)
-	cfg := Config{Node: name, DataDir: filepath.Join(j.dir, name), Edge: v.edge != nil, Cluster: Cluster{Grace: units.Duration(j.grace)}}
+	cfg := Config{Node: name, DataDir: filepath.Join(j.dir, name), Edge: v.edge != nil, Witness: v.witness, Cluster: Cluster{Grace: units.Duration(j.grace)}}
 	n := newNode(cfg, Options{Log: log})
 	v.Node, v.started = n, time.Now()
 	v.ctx, v.stop = context.WithCancel(j.ctx)
@@ -365,7 +406,7 @@ func (j *simJudge) startProcess(v *simVantage, stored *policy.State) {
 		n.recorder.Tracker = v.edge.recorder.Tracker // stands in for the file of TTL windows
 	}
 	n.publisher.OnSwap(func(l publish.Swap) { n.recorder.Tracker.Record(l) })
-	n.notifier = notify.New(notify.Config{Node: name, State: n.State, Log: log})
+	n.notifier = j.newNotifier(v)
 	n.breakGlass = &breakglass.Controller{Now: time.Now}
 	n.connectCluster()
 	n.connectReporting()
@@ -379,6 +420,9 @@ func (j *simJudge) startProcess(v *simVantage, stored *policy.State) {
 	}
 	j.running.Go(func() { _ = n.journal.Run(v.ctx) })
 	j.running.Go(func() { _ = n.publisher.Run(v.ctx) })
+	if j.paged {
+		j.startAlerting(v)
+	}
 }
 
 // openProber starts a vantage's prober and reference checks against the simulated world.

@@ -29,6 +29,8 @@ type simConfig struct {
 	nodes      []int // the region of each
 	agents     []int
 	edgeCount  int
+	witness    bool // the last node is one
+	paged      bool // the nodes page a receiver, withhold answers and hand over the lead, and have addresses in their regions
 	references bool // probing.reference names targets outside the regions
 	grace      time.Duration
 	monitors   []*simMonitor
@@ -177,7 +179,7 @@ func (d *simDraw) drawRegions() {
 
 // writeDocument joins the sections into the document.
 func (d *simDraw) writeDocument() {
-	for _, section := range []string{"regions", "places", "monitors", "pools", "templates", "services", "drillPlans"} {
+	for _, section := range []string{"regions", "places", "monitors", "pools", "templates", "services", "drillPlans", "notifications"} {
 		if list := d.sections[section]; len(list) > 0 {
 			d.document += section + ":\n" + strings.Join(list, "")
 		}

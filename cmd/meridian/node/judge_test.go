@@ -53,6 +53,13 @@ func TestSimulationOfClients(t *testing.T) {
 			})
 		}
 
+		if seed%4 == 3 {
+			t.Run(fmt.Sprint("pages,seed=", seed), func(t *testing.T) {
+				t.Parallel()
+				synctest.Test(t, func(t *testing.T) { withJudge(t, uint64(seed), drawPagedConfig, (*simJudge).pagedTrouble) })
+			})
+		}
+
 		if seed%4 == 1 {
 			t.Run(fmt.Sprint("nodes,seed=", seed), func(t *testing.T) {
 				t.Parallel()
@@ -100,6 +107,7 @@ type simJudge struct {
 	held    [simMaxEndpoints]time.Time // until when a resolver may hold each endpoint
 	offered [simMaxEndpoints]time.Time // when a node last had each endpoint in any answer
 	spread  [simMaxEndpoints]time.Time // when each endpoint was last in a spread
+	pager   simPager
 	story   []string
 	faults  map[string]bool
 }
@@ -197,6 +205,10 @@ func (j *simJudge) start() {
 		bodies = append(bodies, change.PutZone{Zone: z})
 	}
 
+	if j.paged {
+		bodies = append(bodies, simRoutingKey)
+	}
+
 	j.states = []*policy.State{policy.NewState()}
 	for _, b := range append(bodies, change.PutConfig{Config: *config}) {
 		if _, err := j.commit(change.Change{Actor: "test", Body: b}); err != nil {
@@ -225,12 +237,17 @@ func (j *simJudge) start() {
 		v.applied = 1
 		r := j.chance.stream("answers", v.name)
 		j.upstreams = append(j.upstreams, func(q simQuestion, from netip.Addr) *dns.Msg {
-			if j.truth.Load().vanished[v.region] || v.stopped {
+			if !j.answersQueries(v) {
 				return nil
 			}
 			return j.ask(v, q, from, r.Uint64())
 		})
 	}
+}
+
+// answersQueries reports whether a node answers the clients that reach its region.
+func (j *simJudge) answersQueries(v *simVantage) bool {
+	return !j.truth.Load().vanished[v.region] && !v.stopped && !v.witness && !v.stranded.Withholding()
 }
 
 func (j *simJudge) ask(v *simVantage, q simQuestion, from netip.Addr, random uint64) *dns.Msg {
@@ -286,7 +303,7 @@ func (j *simJudge) observe() {
 		}
 
 		m.led = append(m.led, v.led)
-		if m.truth.vanished[v.region] || v.stopped {
+		if !j.answersQueries(v) {
 			continue
 		}
 

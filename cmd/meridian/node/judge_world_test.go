@@ -30,6 +30,9 @@ type simTruth struct {
 	vanished [simMaxRegions]bool                // nothing in it works or can be reached
 	cut      [simMaxRegions][simMaxRegions]bool // no connection can be opened from the first to the second; clients reach both
 
+	fullDisk  *simVantage // an edge that stores no entries; may be nil
+	closedDNS bool        // the nodes cannot query each other
+
 	failing [simMaxEndpoints]float64 // the share of requests that a working backend fails
 	lossy   [simMaxRegions]float64   // the share of connections to and from other regions that time out
 
