@@ -50,6 +50,7 @@ func testSites(t *testing.T, placement ...string) {
 		r.apply("ttl: 10", "ttl: 2")
 		s.awaitWhole()
 		s.writersAt = eastDB
+		s.awaitOutput("west", "get health", fmt.Sprintf(`(?s)( %d/%[1]d .*){4}`, len(placement))) // every node has reached every server
 
 		t.Log("the link is cut")
 		s.cut(func(a, b string) bool { return a == "east" && b == "west" })
@@ -130,7 +131,7 @@ const siteNodeConfig = `node: %[1]s
 region: %[2]s
 dataDir: %[3]s/%[1]s
 %[4]s
-cluster: {listen: "%[5]s:7300", grace: 4s, %[6]s}
+cluster: {listen: "%[5]s:7300", grace: %[7]s, %[6]s}
 probing: {allow: [10.0.0.0/8], resolvers: ["127.0.0.1:53"]}
 `
 
@@ -140,6 +141,11 @@ func startSites(r *recipe, placement []string) *sites {
 	s.wan.AddNetwork("test", officeAddr+"/32")
 	r.run("ip address add " + officeAddr + " dev test && ip route add 10.0.0.0/8 dev test")
 	r.serve(officeAddr+":80", http.HandlerFunc(s.receive), nil)
+
+	grace := 4 * time.Second
+	if slices.Contains(placement, "office") { // the witness must take the lead before west trusts its own probes
+		grace = 30 * time.Second
+	}
 
 	for i, site := range placement {
 		n := &siteNode{name: fmt.Sprint("ns", i+1), site: site, addr: siteNetworks[site] + "53"}
@@ -156,7 +162,7 @@ func startSites(r *recipe, placement []string) *sites {
 			how = fmt.Sprintf(`join: ["%s:7300"]`, s.nodes[0].addr)
 		}
 
-		r.write(n.name+".yaml", fmt.Sprintf(siteNodeConfig, n.name, site, r.dir, role, n.addr, how))
+		r.write(n.name+".yaml", fmt.Sprintf(siteNodeConfig, n.name, site, r.dir, role, n.addr, how, grace))
 		n.host = s.wan.AddHost(site+"-"+n.name, n.addr)
 		s.nodes = append(s.nodes, n)
 		s.start(n)
