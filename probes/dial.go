@@ -24,6 +24,13 @@ func (t *Target) dial(ctx context.Context, port int) (net.Conn, error) {
 	return t.dialTo(ctx, "tcp", t.Check.Host, t.port(port))
 }
 
+// watchPeer gives a dialer the limits that a probe's own timeout otherwise sets: 10 s to connect, and 25 s for a peer that
+// has vanished.
+func watchPeer(d *net.Dialer) {
+	d.Timeout = 10 * time.Second
+	d.KeepAliveConfig = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 5 * time.Second, Count: 4}
+}
+
 // dialTo resolves host and connects to it. The Guard checks each address just before its socket connects, so the name
 // must not be resolved anywhere else. The connection fails when ctx is done, and over TCP after maxSessionBytes.
 func (t *Target) dialTo(ctx context.Context, network, host string, port int) (net.Conn, error) {
@@ -45,6 +52,10 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 			attempts.add(to.Addr(), err)
 			return err
 		},
+	}
+
+	if t.longCall {
+		watchPeer(&d)
 	}
 
 	start, resolveTime := time.Now(), atomic.Int64{}

@@ -134,6 +134,7 @@ func (p *Prober) PatroniCluster(ctx context.Context, check policy.Check) (Patron
 func (p *Prober) patroniTarget(check policy.Check) *Target {
 	t := p.newTarget(check, nil)
 	t.useRoutableAddress()
+	t.longCall = true
 	return t
 }
 

@@ -37,6 +37,7 @@ type Target struct {
 
 	prober     *Prober             // holds the findings of other probes; may be nil
 	lookups    Lookups             // behind Resolver; may be nil
+	longCall   bool                // the request may take far longer than a probe; see watchPeer
 	caSecret   string              // the secret that Roots came from, if any
 	clientCert *tls.Certificate    // nil: none
 	verifyPeer func() error        // verifies the certificate of the last handshake

@@ -15,6 +15,9 @@ import (
 // repeatCallsFor is how long after its first attempt a drill's webhook may be called again.
 const repeatCallsFor = 2 * time.Minute
 
+// maxCallReplyBytes is how much of the response to a call is read before the call counts as finished.
+const maxCallReplyBytes = 32 << 20
+
 // errNoConnection ends a call that has not connected in time.
 var errNoConnection = fmt.Errorf("could not connect within %v", attemptTimeout)
 

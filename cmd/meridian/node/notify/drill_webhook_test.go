@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -21,23 +22,37 @@ func TestCallOutlastsANotification(t *testing.T) {
 	tier.NotQuick(t)
 	t.Parallel()
 
-	// The receiver answers a call only once a notification, which it was sent later, has timed out.
+	// The receiver finishes a call only once a notification, which it was sent later, has timed out.
 	n := newCaller()
+	var finished atomic.Int32
 	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		if req.URL.Path == "/notify" {
+		switch req.URL.Path {
+		case "/notify":
 			<-req.Context().Done()
 			return
+		case "/status-first":
+			w.(http.Flusher).Flush()
 		}
 
 		m := message{url: "http://" + req.Host + "/notify", header: http.Header{}}
-		if a := n.post(t.Context(), &notification.Receiver{}, m); a.err == nil {
-			t.Error("a notification has no time limit")
+		if a := n.post(t.Context(), &notification.Receiver{}, m); a.err != nil && req.Context().Err() == nil {
+			finished.Add(1)
 		}
 	}))
 	defer receiver.Close()
 
-	if code, err := n.CallOnce(t.Context(), notification.WebhookCall{URL: receiver.URL}); code != http.StatusOK || err != nil {
-		t.Errorf("the call returned %d, %v, want 200", code, err)
+	var calls sync.WaitGroup
+	for _, path := range []string{"/status-last", "/status-first"} {
+		calls.Go(func() {
+			if code, err := n.CallOnce(t.Context(), notification.WebhookCall{URL: receiver.URL + path}); code != http.StatusOK || err != nil {
+				t.Errorf("the call of %s returned %d, %v, want 200", path, code, err)
+			}
+		})
+	}
+
+	calls.Wait()
+	if got := finished.Load(); got != 2 {
+		t.Errorf("the receiver had finished %d calls when they returned, want 2", got)
 	}
 }
 

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"net/http/httptrace"
 	"regexp"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
@@ -61,6 +63,9 @@ func (n *Notifier) request(ctx context.Context, method string, m message, limit 
 	}
 	defer res.Body.Close()
 
+	if m.mayTakeLong && res.StatusCode/100 == 2 {
+		return nil, awaitEnd(ctx, res)
+	}
 	if m.mayTakeLong {
 		answered.Store(true)
 		timer.Reset(attemptTimeout)
@@ -78,6 +83,16 @@ func (n *Notifier) request(ctx context.Context, method string, m message, limit 
 		return nil, attempt{err: a.err}
 	}
 	return body, a
+}
+
+// awaitEnd reads a successful response to its end, because a receiver may send its status first and then report on its work.
+// The status stands if the receiver closes the connection carelessly, but not if it has vanished.
+func awaitEnd(ctx context.Context, res *http.Response) attempt {
+	_, err := io.CopyN(io.Discard, res.Body, maxCallReplyBytes)
+	if ctx.Err() != nil || errors.Is(err, syscall.ETIMEDOUT) || errors.Is(err, syscall.EHOSTUNREACH) {
+		return attempt{connected: true, err: fmt.Errorf("the receiver's response did not end: %w", cmp.Or(ctx.Err(), err))}
+	}
+	return attempt{connected: true, code: res.StatusCode}
 }
 
 // plainReason matches a short reason in words, such as "channel_not_found". Anything else might quote a credential.
