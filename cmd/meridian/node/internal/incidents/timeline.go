@@ -28,13 +28,12 @@ func event(at int64, kind, text string, targets ...string) api.IncidentEvent {
 // more than maxEvents, one event replaces those in the middle.
 func (a *account) timeline(s *policy.State) []api.IncidentEvent {
 	list := slices.Concat(a.operatorEvents(s), a.nodeEvents(), a.failureEvents(), a.effectEvents(), a.answerEvents())
-	failovers := a.failoverEvents(s)
-	list = append(list, failovers...)
+	list = append(list, a.failoverEvents(s)...)
+	slices.SortStableFunc(list, func(x, y api.IncidentEvent) int { return x.At.Compare(y.At) })
 	if !a.isOpen() && !a.isCut() {
-		list = append(list, a.endEvent(s, failovers))
+		list = a.withEnd(s, list)
 	}
 
-	slices.SortStableFunc(list, func(x, y api.IncidentEvent) int { return x.At.Compare(y.At) })
 	if len(list) > maxEvents {
 		from := maxEvents / 2
 		to := len(list) - maxEvents/2 + 1
@@ -44,17 +43,23 @@ func (a *account) timeline(s *policy.State) []api.IncidentEvent {
 	return list
 }
 
-// endEvent returns the event for the end of the incident. It follows the events of failovers, even of those that went on.
-func (a *account) endEvent(s *policy.State, failovers []api.IncidentEvent) api.IncidentEvent {
-	at := a.To
-	for _, e := range failovers {
-		at = max(at, nanos(e.At))
+// withEnd adds the end of the incident to its sorted events. If nothing was repaired, the end comes after all that happened
+// before a recovery, so that the last line of an outage that lasts says so.
+func (a *account) withEnd(s *policy.State, list []api.IncidentEvent) []api.IncidentEvent {
+	unrepaired := a.endedUnrepaired()
+	i := slices.IndexFunc(list, func(e api.IncidentEvent) bool { return nanos(e.At) > a.To && (!unrepaired || e.Kind == "recovery") })
+	if i < 0 {
+		i = len(list)
 	}
 
-	if at-a.To < second {
-		return event(at, "end", a.endText(s, ""))
+	at, when := a.To, ""
+	if i > 0 {
+		at = max(at, nanos(list[i-1].At))
 	}
-	return event(at, "end", a.endText(s, " at "+a.timeText(a.To)))
+	if at-a.To >= second {
+		when = " at " + a.timeText(a.To)
+	}
+	return slices.Insert(list, i, event(at, "end", a.endText(s, when)))
 }
 
 // failureEvents returns the events for the first failed probes, the verdicts and the recoveries.
