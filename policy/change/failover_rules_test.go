@@ -129,7 +129,7 @@ func TestProgressWaitsForItsLevel(t *testing.T) {
 	id := dc.failOver()
 
 	dc.reject(apierr.Conflict, "feature level 19", NoteProgress{ID: id, Step: 2})
-	dc.reject(apierr.Conflict, "is not paused", SkipStep{ID: id, Step: "promote"})
+	dc.reject(apierr.Conflict, "feature level 19", SkipStep{ID: id, Step: "promote"})
 
 	dc.withLevel(feature.RealRuns)
 	dc.act(SkipStep{ID: id, Step: "promote"})
@@ -165,16 +165,17 @@ func TestRefusalsOfAPrimarysDrain(t *testing.T) {
 }
 
 func TestPlanWithWebhookIsNotToldToAddOne(t *testing.T) {
-	for want, plan := range map[string]policy.DrillPlan{policy.CheckOK: planOf(stepOut, stepPromote), policy.CheckWarn: planOf(stepOut)} {
+	window := policy.DrillStep{Name: "settled", Window: true}
+	var got []string
+	for _, plan := range []policy.DrillPlan{planOf(stepOut, stepPromote, window), planOf(stepOut, window, stepPromote), planOf(stepOut)} {
 		dc := newDatabaseFailover(t, "", plan)
-		var got string
 		for _, c := range drill.Preflight(dc.s, &plan, "", dc.now) {
 			if c.Name == drill.CheckPrimary {
-				got += c.Result
+				got = append(got, c.Result)
 			}
 		}
-		mustEqual(t, "the check of the primary", got, want)
 	}
+	mustEqual(t, "the checks of the primary", strings.Join(got, " "), "ok warn warn")
 }
 
 func TestPreviewNamesSwitchovers(t *testing.T) {
@@ -234,6 +235,10 @@ func TestAdviceFollowsTheOutage(t *testing.T) {
 
 	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{roleVerdict("b", monitor.RolePrimary, 2)}})
 	wantAdvice("", "writers have moved already: pool db to b")
+
+	dc.now += int64(24 * time.Hour)
+	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Down, Since: dc.now}}}})
+	wantAdvice("leave", "writers have moved already") // but not in this outage
 
 	dc, wantAdvice = newOutage()
 	dc.leaveCallsOpen()

@@ -28,7 +28,7 @@ func (v endpoint) status(s *policy.State) policy.Status {
 		return h.Status
 	}
 
-	assumed := s.Clone()
+	assumed := &policy.State{Verdicts: s.Verdicts.Copy()}
 	for _, check := range inOtherRole {
 		assumed.Verdicts.Set(check, policy.Verdict{Check: check, Status: policy.Up})
 	}
@@ -80,8 +80,8 @@ func isOut(s *policy.State, t policy.Target) bool {
 	return failed || !unmonitored
 }
 
-// A Loss is what a real run has given up, and so does not wait for: the servers that it drains and that are down, and the
-// nodes of their regions.
+// A Loss is what a real run has given up, and so does not wait for: the dead servers that it has drained or is going
+// to drain, and the nodes of their regions.
 type Loss struct {
 	Endpoints map[string]int64 // by ID, with the time of the verdict
 	Nodes     []string         // sorted; they may still be reachable
@@ -94,7 +94,14 @@ func LossOf(s *policy.State, r *policy.Drill) Loss {
 		return loss
 	}
 
-	drained, dead := affectedEndpoints(s, &r.Plan), deadFunc(s)
+	targets := r.Plan.Targets()
+	for i := range r.Steps {
+		if st := &r.Steps[i]; len(st.Controls) == 0 && (st.State == policy.StepSkipped || st.State == policy.StepFailed) {
+			targets = slices.DeleteFunc(targets, func(target string) bool { return slices.Contains(st.Drain, target) })
+		}
+	}
+
+	drained, dead := affectedEndpoints(s, &policy.DrillPlan{Evacuate: targets}), deadFunc(s)
 	regions := map[string]bool{}
 	for v := range allEndpoints(s) {
 		if drained[v.id()] && dead(v) {

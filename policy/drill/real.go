@@ -2,6 +2,7 @@ package drill
 
 import (
 	"cmp"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -182,6 +183,14 @@ func canSkip(s *policy.State, st *policy.DrillStepRun) bool {
 	return st.Kind != policy.StepApproval && st.Kind != policy.StepPreflight
 }
 
+// belowRealRuns returns a remark on what cannot be skipped yet at the state's feature level, or "".
+func belowRealRuns(s *policy.State) string {
+	if s.Feature >= feature.RealRuns {
+		return ""
+	}
+	return fmt.Sprintf(" (a webhook or a drain needs feature level %d for that)", feature.RealRuns)
+}
+
 // decidedStep returns the index of the step that a decision is about.
 func decidedStep(s *policy.State, r *policy.Drill, d Decision) (int, error) {
 	var names []string
@@ -208,7 +217,7 @@ func decidedStep(s *policy.State, r *policy.Drill, d Decision) (int, error) {
 	case !r.Real:
 		return 0, apierr.Errorf(apierr.Conflict, "%s is a drill, and only a real failover pauses; see meridian failover list", r.ID)
 	case len(names) == 0:
-		return 0, apierr.Errorf(apierr.Conflict, "failover %s is not paused, and a step that is running can only be skipped, with --step; see meridian failover show %[1]s", r.ID)
+		return 0, apierr.Errorf(apierr.Conflict, "failover %s is not paused, and a step that is running can only be skipped, with --step%s; see meridian failover show %[1]s", r.ID, belowRealRuns(s))
 	case found < 0 || (d.Step == "" && len(names) > 1):
 		return 0, apierr.Errorf(apierr.Conflict, `failover %s is paused at %s; name a paused step with --step, or the parameter "step"`, r.ID, strings.Join(names, " and "))
 	}

@@ -1,9 +1,11 @@
 package drill
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/wording"
@@ -14,7 +16,9 @@ const cutOffCaveat = "The site may only be cut off, so make sure that it is down
 
 // advise returns the result of [Suggester.Advise] for the plan that covers some failed sites.
 func (g *Suggester) advise(c candidate, sites []site, told string) (plan, text string) {
-	moved, stranded := g.writersOf(c)
+	first := slices.MinFunc(sites, func(a, b site) int { return cmp.Compare(a.since, b.since) })
+	moved, promoted := g.writersOf(c, first.since)
+
 	var sentences []string
 	if len(moved) > 0 {
 		sentences = append(sentences, "The writers have moved already: "+Abridge(moved))
@@ -25,7 +29,7 @@ func (g *Suggester) advise(c candidate, sites []site, told string) (plan, text s
 		sentences = append(sentences, fmt.Sprintf("Plan %s is running as failover %s", c.name, r.ID))
 	case r != nil && g.ranFor(r, sites):
 		sentences = append(sentences, fmt.Sprintf("Plan %s has run for this outage as failover %s, which %s; see meridian failover show %[2]s", c.name, r.ID, wording.DrillPhase(r.Phase)))
-	case len(moved) > 0 && !stranded && !lacksStandby(g.s, &c.plan):
+	case promoted && !lacksStandby(g.s, &c.plan):
 		sentences = append(sentences, fmt.Sprintf("Plan %s might promote again, so do its remaining steps by hand, and drain the site to keep clients away", c.name))
 	default:
 		plan = c.name
@@ -57,9 +61,12 @@ func (g *Suggester) ranFor(r *policy.Drill, sites []site) bool {
 	return len(Drains(g.s, r)) > 0 || !slices.ContainsFunc(sites, func(at site) bool { return at.since > r.EndedAt })
 }
 
-// writersOf describes the pools whose writers have left a dead primary at the plan's site. stranded reports whether another
-// pool there still has none.
-func (g *Suggester) writersOf(c candidate) (moved []string, stranded bool) {
+// promotionSlack is how long a promotion may precede the verdicts of the outage that caused it.
+const promotionSlack = int64(time.Minute)
+
+// writersOf describes the pools whose writers have left a dead primary at the plan's site for one elsewhere. done reports
+// whether some did so since a time, and no primary is left at the site.
+func (g *Suggester) writersOf(c candidate, since int64) (moved []string, done bool) {
 	if g.s.Primaries.Len() == 0 {
 		return nil, false
 	}
@@ -71,21 +78,22 @@ func (g *Suggester) writersOf(c candidate) (moved []string, stranded bool) {
 		}
 	}
 
-	deadAtSite := func(poolName, name string) bool {
+	atSite := func(poolName, name string) (endpoint, bool) {
 		id := policy.EndpointID(poolName, name)
 		pool, e := endpointByID(g.s, id)
-		return e != nil && (c.endpoints()[id] || regions[e.RegionOr(pool)]) && !(endpoint{pool, e}).up(g.s)
+		return endpoint{pool, e}, e != nil && (c.endpoints()[id] || regions[e.RegionOr(pool)])
 	}
 
+	recent, left := false, false
 	for pool, primary := range g.s.Primaries.Refs {
-		switch {
-		case primary.Lost != 0:
-			stranded = stranded || deadAtSite(pool, primary.Endpoint)
-		case primary.BeforeStale && deadAtSite(pool, primary.Before):
+		if _, ok := atSite(pool, primary.Endpoint); ok {
+			left = true
+		} else if old, ok := atSite(pool, primary.Before); ok && primary.BeforeStale && primary.Lost == 0 && !old.up(g.s) {
 			moved = append(moved, "pool "+pool+" to "+primary.Endpoint)
+			recent = recent || primary.Since >= since-promotionSlack
 		}
 	}
-	return moved, stranded
+	return moved, recent && !left
 }
 
 // mayBeCutOff reports whether the servers of a failed site may still work for the clients there. They do not if one has

@@ -59,7 +59,7 @@ func checkPrimaries(s *policy.State, p *policy.DrillPlan, check func(name, resul
 			add(policy.CheckFail, "drain-refused", "cannot drain the database server: %s is the primary of pool %s, which has onDrain: refuse to forbid that; promote another server first", primary.Endpoint, pool.Name)
 		case to == "":
 			add(policy.CheckFail, "no-successor", "%s is the primary of pool %s, and no replica can take over: %s", primary.Endpoint, pool.Name, message.Raw(strings.Join(why, ", ")))
-		case pool.OnDrain != policy.DrainSwitchover && s.Feature >= feature.RealRuns && callsWebhook(p):
+		case pool.OnDrain != policy.DrainSwitchover && s.Feature >= feature.RealRuns && mayPromote(p):
 			add(policy.CheckOK, "webhook-promotion", "%s is the primary of pool %s until another server, such as %s, is promoted; Meridian cannot tell whether a webhook of this plan does that", primary.Endpoint, pool.Name, to)
 		case pool.OnDrain != policy.DrainSwitchover:
 			add(policy.CheckWarn, "manual-promotion", "%s is the primary of pool %s until another server, such as %s, is promoted; add a step that promotes it, or set onDrain: switchover", primary.Endpoint, pool.Name, to)
@@ -71,9 +71,15 @@ func checkPrimaries(s *policy.State, p *policy.DrillPlan, check func(name, resul
 	}
 }
 
-// callsWebhook reports whether a plan calls a webhook.
-func callsWebhook(p *policy.DrillPlan) bool {
-	return slices.ContainsFunc(p.Compile(), func(st policy.DrillStepRun) bool { return st.Kind == policy.StepWebhook })
+// mayPromote reports whether a plan calls a webhook before it waits for the writers to move, or restores its targets.
+func mayPromote(p *policy.DrillPlan) bool {
+	steps := p.Compile()
+	call := slices.IndexFunc(steps, func(st policy.DrillStepRun) bool { return st.Kind == policy.StepWebhook })
+
+	return call >= 0 && !slices.ContainsFunc(steps, func(st policy.DrillStepRun) bool {
+		tooLate := st.Kind == policy.StepWindow || st.Kind == policy.StepUntilBelow || st.Kind == policy.StepRestore
+		return tooLate && st.Group < steps[call].Group
+	})
 }
 
 // switchoverTime returns an estimate of how long the plan's switchovers take.

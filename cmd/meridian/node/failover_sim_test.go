@@ -36,7 +36,6 @@ func TestSimulationOfFailovers(t *testing.T) {
 			rehearsed := false
 			plan.inCluster(t, seed, func(d *simDay) { rehearsed = d.rehearse() })
 			if !rehearsed {
-				t.Log("the rehearsal did not pass")
 				return
 			}
 
@@ -192,7 +191,7 @@ func (d *simDay) follow(id string) *policy.Drill {
 	return nil
 }
 
-// rehearse runs the plan as a drill, and reports whether that passed.
+// rehearse runs the plan as a drill, and reports whether that passed. It must, unless it waits for writers that nothing moves.
 func (d *simDay) rehearse() bool {
 	out, ok := d.operate(change.StartDrill{Plan: "test"})
 	if !ok {
@@ -200,8 +199,9 @@ func (d *simDay) rehearse() bool {
 	}
 
 	r := d.follow(out.Made)
-	if r.Phase != policy.DrillDone {
-		d.t.Logf("the drill ended as %s: %s", r.Phase, r.Problem)
+	awaitsPromotion := func(st policy.DrillStepRun) bool { return strings.Contains(st.Awaits+st.Problem, "to be promoted") }
+	if r.Phase != policy.DrillDone && !slices.ContainsFunc(r.Steps, awaitsPromotion) {
+		d.t.Errorf("the drill ended as %s: %s", r.Phase, r.Problem)
 	}
 	return r.Phase == policy.DrillDone
 }

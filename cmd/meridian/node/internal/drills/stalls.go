@@ -45,11 +45,11 @@ func (d *Runner) updateWait(r *policy.Drill, step int, update func(*wait)) wait 
 }
 
 // observeWait notes what keeps a step from finishing, which is "" if only time has to pass. rate is the traffic that stands
-// in its way.
+// in its way, or 0 if none is known.
 func (d *Runner) observeWait(r *policy.Drill, step int, what string, rate float64) {
 	d.updateWait(r, step, func(w *wait) {
 		switch {
-		case what == "", rate < progressRatio*w.lowest:
+		case what == "", rate > 0 && rate < progressRatio*w.lowest:
 			w.since, w.lowest = d.Clock(), rate
 		case w.lowest == 0:
 			w.lowest = rate
