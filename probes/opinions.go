@@ -57,7 +57,8 @@ func (p *Prober) hasOldClaim(t *task) bool {
 		return false
 	}
 
-	limit := time.Duration(2*(m.Interval+m.Timeout) + health.DefaultFreshFor)
+	interval := time.Duration(p.load.stretch() * float64(m.Interval))
+	limit := 2*interval + time.Duration(2*m.Timeout+health.DefaultFreshFor)
 	return t.track.Opinion(t.check).Standing.Role == monitor.RolePrimary && time.Since(p.Base())-t.job.lastPassed > limit
 }
 
