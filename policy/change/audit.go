@@ -65,7 +65,8 @@ func recordAudit(was, is *policy.State, c *Change, body Body, byEndpoint map[str
 		e.Note = refused.Error()
 	}
 
-	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && !auditOnly[kind] {
+	decidesStep := was.Feature >= feature.RealRuns && (kind == "failover.skip" || kind == "failover.retry") // the phase may stay
+	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && !auditOnly[kind] && !decidesStep {
 		return 0 // nothing changed
 	}
 

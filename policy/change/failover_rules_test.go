@@ -2,6 +2,7 @@ package change
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -48,6 +49,15 @@ func (dc *drillCluster) preview() FailoverPreview {
 		dc.t.Fatalf("the preview failed (%v), or changed the state (%v)", err, changed)
 	}
 	return p
+}
+
+// isAudited reports whether the audit log has an entry of a kind.
+func (dc *drillCluster) isAudited(kind string) (found bool) {
+	err := Audit(dc.s, func(_ auditlog.Record, e auditlog.Entry, _ map[string]json.RawMessage) bool {
+		found = e.Kind == kind
+		return !found
+	})
+	return found && err == nil
 }
 
 func wantWords(t *testing.T, what, got string, words ...string) {
@@ -116,6 +126,7 @@ func TestCallInFlight(t *testing.T) {
 		wantWords(t, "the next actions", strings.Join(drill.NextActions(dc.s, new(dc.run(id))), " "), "its webhook", "skip "+id+" --step promote")
 
 		wantWords(t, name, strings.Join(dc.act(end(id)).Warnings, " "), "may still act")
+		mustEqual(t, "the audit log has it", dc.isAudited(KindOf(end(id))), true)
 		mustEqual(t, "the run has ended", new(dc.run(id)).Ended(), true)
 		mustEqual(t, "the stalls after the end", len(drill.Stalls(new(dc.run(id)))), 0)
 	}
@@ -200,6 +211,23 @@ func TestPreviewNamesSwitchovers(t *testing.T) {
 	mustEqual(t, "the primary with only a webhook", p.After.Primaries.Ref("db").Endpoint, "a")
 }
 
+func TestRunReportsOnItsSwitchover(t *testing.T) {
+	dc := newDatabaseFailover(t, policy.DrainSwitchover, policy.DrillPlan{Name: "leave", Evacuate: []string{"region/us"}})
+	dc.loseUS()
+	plan, _ := drill.NewSuggester(dc.s).Advise("pool/db", nil, "")
+	mustEqual(t, "the plan for the lost primary", plan, "leave")
+
+	id := dc.failOver()
+	dc.now += int64(time.Second)
+	dc.stepPrimaries(t, 31*time.Second, "one")
+	dc.applyNow(FailSwitchover{Pool: "db", Call: "one", Problem: "status 503"})
+	wantWords(t, "the next actions", strings.Join(drill.NextActions(dc.s, new(dc.run(id))), " "), "status 503", "promote a replica yourself")
+
+	dc.act(RecordVerdicts{[]policy.VerdictChange{roleVerdict("b", monitor.RolePrimary, 2)}})
+	dc.leaderRound()
+	mustEqual(t, "the notes of the promotion", strings.Count(fmt.Sprint(dc.run(id).Timeline), "the writers of pool db moved from a to b"), 1)
+}
+
 func TestPreviewFollowsEarlierSteps(t *testing.T) {
 	dc := newFailoverCluster(t, planOf(stepOut, policy.DrillStep{Name: "next", Drain: []string{"region/eu"}}))
 	dc.markDown("ap")
@@ -242,6 +270,7 @@ func TestAdviceFollowsTheOutage(t *testing.T) {
 
 	dc, wantAdvice = newOutage()
 	dc.leaveCallsOpen()
+	dc.putPlan(policy.DrillPlan{Name: "also", Steps: []policy.DrillStep{stepOut, stepPromote}})
 	id := dc.failOver()
 	wantAdvice("", "is running as failover "+id)
 
@@ -253,7 +282,7 @@ func TestAdviceFollowsTheOutage(t *testing.T) {
 	dc.markUp("us")
 	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{roleVerdict("a", monitor.RolePrimary, 1)}})
 	dc.loseUS()
-	wantAdvice("leave")
+	wantAdvice("also")
 }
 
 func TestLiftWarnings(t *testing.T) {

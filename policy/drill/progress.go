@@ -123,7 +123,11 @@ func AwaitedTraffic(st *policy.DrillStepRun) string {
 func AwaitedWindow(s *policy.State, w policy.Window) string {
 	for _, id := range w.StillServed {
 		pool, name := policy.SplitEndpointID(id)
-		if h := s.Handovers.Ref(pool); h != nil && h.From == name {
+		switch h, _ := s.Handovers.Get(pool); {
+		case h.From != name:
+		case h.Phase != policy.HandoverWaiting && h.Problem == "":
+			return fmt.Sprintf("the switchover of pool %s from %s", pool, name)
+		default:
 			return fmt.Sprintf("another server of pool %s to be promoted, because its writers stay with %s until then", pool, name)
 		}
 	}

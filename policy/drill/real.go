@@ -84,6 +84,9 @@ func restores(st policy.DrillStep) bool {
 // watchReal takes the place of stopReason in a real run, which only an operator stops. It reports whether the run changed.
 func (rn *runner) watchReal() bool {
 	r := &rn.Run
+	if rn.notePromotions() {
+		return true
+	}
 	if !r.Acted() || r.Phase == policy.DrillPaused {
 		return false
 	}
@@ -97,6 +100,30 @@ func (rn *runner) watchReal() bool {
 		}
 	}
 	return rn.noticeLifts() || rn.releaseBridges()
+}
+
+// notePromotions adds to the timeline that writers have left a primary which the run drains, or which is down. It reports
+// whether it did. It stops before the timeline drops entries, because it would add those again.
+func (rn *runner) notePromotions() bool {
+	r, before := &rn.Run, len(rn.Run.Timeline)
+	if rn.s.Feature < feature.RealRuns || r.StartedAt == 0 {
+		return false
+	}
+
+	for name, primary := range rn.s.Primaries.Refs {
+		if primary.Since <= r.StartedAt || primary.Adopted || len(r.Timeline) >= policy.MaxDrillNotes/2 {
+			continue
+		}
+
+		noted := slices.ContainsFunc(r.Timeline, func(n policy.DrillNote) bool {
+			return n.At >= primary.Since && n.Why.GetCode() == "promoted" && n.Why.Args[0] == name
+		})
+		pool, e := endpointByID(rn.s, policy.EndpointID(name, primary.Before))
+		if old := (endpoint{pool, e}); !noted && e != nil && (!old.up(rn.s) || affectedEndpoints(rn.s, &r.Plan)[old.id()]) {
+			rn.note("promoted", "the writers of pool %s moved from %s to %s", name, primary.Before, primary.Endpoint)
+		}
+	}
+	return len(r.Timeline) > before
 }
 
 // warnOnce adds a warning to the checks and the timeline, unless the run has one with its reason. It reports whether it did.
@@ -154,7 +181,10 @@ func Resume(s *policy.State, r policy.Drill, now int64, d Decision) (m Transitio
 		inFlight := CallsInFlight(*st)
 		warnings = append(inFlight, undrainedText(s, st)...)
 		st.State, st.EndedAt = policy.StepSkipped, now
-		st.MayHaveActed = st.MayHaveActed || len(inFlight) > 0
+		if len(inFlight) > 0 {
+			st.MayHaveActed = true
+			st.Problem, st.Why = explain(s, message.Coded("webhook-interrupted", "it was skipped during the call, which may have taken effect"))
+		}
 		rn.note("step-skipped", "%s skipped %s", d.Actor, st.Name)
 	default:
 		st.State, st.Problem, st.Why = "", "", nil

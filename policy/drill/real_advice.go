@@ -27,7 +27,7 @@ func (g *Suggester) advise(c candidate, sites []site, told string) (plan, text s
 	switch r := c.last; {
 	case r != nil && !r.Ended():
 		sentences = append(sentences, fmt.Sprintf("Plan %s is running as failover %s", c.name, r.ID))
-	case r != nil && g.ranFor(r, sites):
+	case g.hasRun(c, sites):
 		sentences = append(sentences, fmt.Sprintf("Plan %s has run for this outage as failover %s, which %s; see meridian failover show %[2]s", c.name, r.ID, wording.DrillPhase(r.Phase)))
 	case promoted && !lacksStandby(g.s, &c.plan):
 		sentences = append(sentences, fmt.Sprintf("Plan %s might promote again, so do its remaining steps by hand, and drain the site to keep clients away", c.name))
@@ -55,10 +55,14 @@ func (g *Suggester) earlierLag(c candidate, told string) (clauses string) {
 	return clauses
 }
 
-// ranFor reports whether a run that has ended answered the present failure of some sites. So it did if its drains still keep
-// the clients away, or if none of the sites has failed since.
-func (g *Suggester) ranFor(r *policy.Drill, sites []site) bool {
-	return len(Drains(g.s, r)) > 0 || !slices.ContainsFunc(sites, func(at site) bool { return at.since > r.EndedAt })
+// hasRun reports whether a plan has been started for the present failure of some sites. So it has if it is running, if the
+// drains of its last run still keep the clients away, or if none of the sites has failed since that ended.
+func (g *Suggester) hasRun(c candidate, sites []site) bool {
+	r := c.last
+	if r == nil {
+		return false
+	}
+	return !r.Ended() || len(Drains(g.s, r)) > 0 || !slices.ContainsFunc(sites, func(at site) bool { return at.since > r.EndedAt })
 }
 
 // promotionSlack is how long a promotion may precede the verdicts of the outage that caused it.

@@ -46,7 +46,7 @@ func NewSuggester(s *policy.State) *Suggester {
 	}
 
 	for name, o := range s.DrillPlans.Refs {
-		if plan, err := realPlan(o.Spec); err == nil && slices.ContainsFunc(plan.Steps, goesBeyondDraining) {
+		if plan, err := realPlan(o.Spec); err == nil && (slices.ContainsFunc(plan.Steps, goesBeyondDraining) || replacesLostPrimary(s, &plan)) {
 			endpoints := sync.OnceValue(func() map[string]bool { return affectedEndpoints(s, &plan) })
 			g.plans = append(g.plans, candidate{name, plan, endpoints, o.Spec.RTO > 0, met[name], last[name]})
 		}
@@ -57,6 +57,17 @@ func NewSuggester(s *policy.State) *Suggester {
 // goesBeyondDraining reports whether a step involves another system or a person.
 func goesBeyondDraining(st policy.DrillStep) bool {
 	return st.Webhook != nil || st.WaitFor != "" || st.ApprovalsNeeded > 0 || slices.ContainsFunc(st.Parallel, goesBeyondDraining)
+}
+
+// replacesLostPrimary reports whether a plan's drains would ask for the switchover of a pool that has lost its primary.
+func replacesLostPrimary(s *policy.State, p *policy.DrillPlan) bool {
+	for name, primary := range s.Primaries.Refs {
+		o := s.Pools.Ref(name)
+		if primary.Lost != 0 && o != nil && o.Spec.OnDrain == policy.DrainSwitchover && affectedEndpoints(s, p)[policy.EndpointID(name, primary.Endpoint)] {
+			return true
+		}
+	}
+	return false
 }
 
 // Advise returns the plan that best covers what has failed in a target, and what to know about it, without a final full
@@ -75,7 +86,7 @@ func (g *Suggester) Advise(target string, services []string, told string) (plan,
 	var best candidate
 	var bestRank []int64
 	for _, c := range g.plans {
-		if rank := c.rank(sites, t.Kind == "service"); slices.Compare(rank, bestRank) > 0 {
+		if rank := c.rank(sites, t.Kind == "service", g.hasRun(c, sites)); slices.Compare(rank, bestRank) > 0 {
 			best, bestRank = c, rank
 		}
 	}
@@ -87,8 +98,9 @@ func (g *Suggester) Advise(target string, services []string, told string) (plan,
 }
 
 // rank returns a key that is greater for a better plan, or nil if c covers none of the sites. With byTime, the site that
-// failed last counts most, because one that was down before it is a cold standby.
-func (c candidate) rank(sites []site, byTime bool) []int64 {
+// failed last counts most, because one that was down before it is a cold standby. Of the plans that cover as much, one that
+// has run comes first, so that no other is recommended after it.
+func (c candidate) rank(sites []site, byTime, hasRun bool) []int64 {
 	var covered, latest int64
 	for _, at := range sites {
 		if within(at.endpoints, c.endpoints()) {
@@ -103,7 +115,12 @@ func (c candidate) rank(sites []site, byTime bool) []int64 {
 	if !byTime {
 		latest = 0
 	}
-	return []int64{latest, covered, -int64(len(c.endpoints())), c.met}
+
+	var run int64
+	if hasRun {
+		run = 1
+	}
+	return []int64{latest, covered, run, -int64(len(c.endpoints())), c.met}
 }
 
 func (c candidate) describe() string {

@@ -32,7 +32,7 @@ func FailoverOf(s *policy.State, id string) *policy.Drill {
 
 // NextActions says what an operator can do about a real run that has stalled, is paused or has ended.
 func NextActions(s *policy.State, r *policy.Drill) (list []string) {
-	list = Stalls(r)
+	list = slices.Concat(Stalls(r), databaseNotes(s, r))
 	for i := range r.Steps {
 		st := &r.Steps[i]
 		if r.Phase == policy.DrillDone && st.State != policy.StepDone {
@@ -48,6 +48,22 @@ func NextActions(s *policy.State, r *policy.Drill) (list []string) {
 		list = append(list, "To end the run and keep its drains: meridian failover abort "+r.ID)
 	case r.Ended():
 		list = append(list, returnText(s, r))
+	}
+	return list
+}
+
+// databaseNotes says which switchovers of a run have failed and, once it has ended, which of its pools have no primary.
+func databaseNotes(s *policy.State, r *policy.Drill) (list []string) {
+	if len(Drains(s, r)) == 0 {
+		return nil
+	}
+
+	for pool := range EvacuatedPrimaryPools(s, &r.Plan) {
+		if h, _ := s.Handovers.Get(pool.Name); h.Problem != "" {
+			list = append(list, fmt.Sprintf("The switchover of pool %s has failed: %s. It is not requested again, so promote a replica yourself.", pool.Name, h.Problem))
+		} else if r.Ended() && s.Primaries.Ref(pool.Name).Lost != 0 {
+			list = append(list, fmt.Sprintf("No new primary of pool %s has been seen yet; check with meridian get primaries.", pool.Name))
+		}
 	}
 	return list
 }

@@ -22,6 +22,9 @@ func failoverWork(s *policy.State, r *policy.Drill) api.StatusWork {
 }
 
 func failoverSummary(r *policy.Drill) string {
+	if r.Phase != policy.DrillPaused && len(drill.Stalls(r)) > 0 {
+		return fmt.Sprintf("Failover %s (%s) has stalled", r.ID, r.Plan.Name)
+	}
 	return fmt.Sprintf("Failover %s (%s) %s", r.ID, r.Plan.Name, wording.DrillPhase(r.Phase))
 }
 

@@ -86,6 +86,10 @@ func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Dril
 // callWebhook calls the webhook of a step, and returns the result. It records each failed attempt on the way.
 func (d *Runner) callWebhook(ctx context.Context, r *policy.Drill, step int) change.SettleDrill {
 	st := &r.Steps[step]
+	if "node/"+r.Led != d.Actor && r.Led != "" && d.State().Feature >= feature.RealRuns { // any change notes the new leader in the timeline
+		d.TryCommit(ctx, change.NoteProgress{ID: r.ID, Step: step, Retries: st.Retries, Awaits: st.Awaits})
+	}
+
 	code, err := d.env.callStepWebhook(ctx, r, step, func(code int, err error) {
 		if d.State().Feature >= feature.RealRuns {
 			d.TryCommit(ctx, change.NoteProgress{ID: r.ID, Step: step, Retries: st.Retries, Problem: err.Error(), Code: code, NoEffect: d.hadNoEffect(st, err)})

@@ -51,7 +51,7 @@ func runEvents(s *policy.State, v *policy.EvacuationReport) []api.IncidentEvent 
 		switch n.Why.GetCode() {
 		case "approval", "step-retried", "step-forced", "step-skipped":
 			list = append(list, event(n.At, "operator", subject+": "+text))
-		case "step-done", drill.CodeStep:
+		case "step-done", drill.CodeStep, "promoted", "new-leader":
 			if !strings.HasPrefix(text, policy.StepPreflight+": ") {
 				list = append(list, event(n.At, "failover", subject+": "+text))
 			}
@@ -93,6 +93,7 @@ func (a *account) endText(s *policy.State, when string) string {
 
 	var by []string
 	var failing []*failure
+	var last int64
 	for _, c := range controlsIn(s, auditEntries(s, a.From)) {
 		if c.Action != policy.Drain || c.Since() < a.From || c.Since() > a.To+skew {
 			continue
@@ -102,6 +103,7 @@ func (a *account) endText(s *policy.State, when string) string {
 		if len(covered) > 0 {
 			by = append(by, drainer(s, &c))
 			failing = append(failing, covered...)
+			last = max(last, c.Since())
 		}
 	}
 	if len(failing) == 0 {
@@ -112,6 +114,9 @@ func (a *account) endText(s *policy.State, when string) string {
 	condition := "down"
 	if slices.ContainsFunc(failing, func(f *failure) bool { return f.Code != assess.Down }) {
 		condition = "failing"
+	}
+	if last < a.To-skew { // something else came last, such as a promotion
+		return "The incident ended" + when + ", with " + subject(failing) + " drained by " + join(sortedSet(by)) + " and still " + condition
 	}
 	return "A drain by " + join(sortedSet(by)) + " ended the incident" + when + ", with " + subject(failing) + " still " + condition
 }
