@@ -57,6 +57,7 @@ func testSites(t *testing.T, placement ...string) {
 		if hasWitness {
 			s.awaitPage(`link between regions east and west is cut: west \(ns2\) cannot reach the servers of pools app-east, orders in east`)
 			s.awaitAnswer("west", appName, eastApp)
+			s.awaitOutput("east", "status", "link between regions east and west is cut")
 		} else {
 			s.awaitAnswer("west", appName, westApp)
 			s.awaitOutput("west", "get primaries", "no primary")

@@ -19,7 +19,7 @@ const forwardAfter = 300 * time.Millisecond
 
 // forwardable lists the calls that only read, and whose replies do not depend on the caller.
 var forwardable = map[string]bool{
-	"window": true, "departures": true, "led": true, "outside": true, "series": true, "residual": true, "sources": true,
+	"window": true, "departures": true, "led": true, "outside": true, "series": true, "residual": true, "sources": true, "site": true,
 }
 
 // A forwarded is a call that is meant for the member with the ID To.

@@ -25,16 +25,10 @@ type side []reply
 // AddAlarms raises an alarm for each two regions that are split, if either sends its clients to the other. leader is the
 // leader's label, or "".
 func AddAlarms(s *policy.State, leader string, replies []reply, a *policy.Alarms) {
-	at := slices.IndexFunc(replies, func(r reply) bool { return r.Node == leader && r.Value.Site != nil })
-	if at < 0 {
-		return
-	}
-
+	led, heard := heardBy(leader, replies)
 	sides := map[string]side{}
-	for _, r := range replies {
-		if isSite(r.Member) && !slices.Contains(replies[at].Value.Site.Unheard, r.ID) {
-			sides[r.Region] = append(sides[r.Region], r)
-		}
+	for _, r := range heard {
+		sides[r.Region] = append(sides[r.Region], r)
 	}
 
 	regions := slices.Sorted(maps.Keys(sides))
@@ -42,10 +36,37 @@ func AddAlarms(s *policy.State, leader string, replies []reply, a *policy.Alarms
 		for _, other := range regions[i+1:] {
 			x, y := sides[region], sides[other]
 			if (x.hasLost(y) || y.hasLost(x)) && x.mayReachOwn() && y.mayReachOwn() {
-				raise(s, x, y, replies[at].Member, a)
+				raise(s, x, y, led, a)
 			}
 		}
 	}
+}
+
+// heardBy returns the leader with a label, and the replies of the voting nameservers that report to it. It returns none
+// without the leader's view.
+func heardBy(leader string, replies []reply) (m policy.Member, heard []reply) {
+	at := slices.IndexFunc(replies, func(r reply) bool { return r.Node == leader && r.Value.Site != nil })
+	if at < 0 {
+		return m, nil
+	}
+
+	for _, r := range replies {
+		if isSite(r.Member) && !slices.Contains(replies[at].Value.Site.Unheard, r.ID) {
+			heard = append(heard, r)
+		}
+	}
+	return replies[at].Member, heard
+}
+
+// Distant returns the voting nameservers that report to the leader, but have not replied.
+func Distant(leader string, replies []reply) (list []policy.Member) {
+	_, heard := heardBy(leader, replies)
+	for _, r := range heard {
+		if r.Err != nil {
+			list = append(list, r.Member)
+		}
+	}
+	return list
 }
 
 // views returns the views of those nodes that have given one.
@@ -68,8 +89,7 @@ func (x side) hasLost(y side) bool {
 	return len(views) > 0 && !slices.ContainsFunc(views, hears)
 }
 
-// mayReachOwn reports whether x reaches its own servers, or has not said. During a split, it replies to no node of the other
-// side.
+// mayReachOwn reports whether x reaches its own servers, or has not said.
 func (x side) mayReachOwn() bool {
 	views := x.views()
 	return len(views) == 0 || slices.ContainsFunc(views, func(v *rpc.SiteView) bool { return v.ReachesOwn })
@@ -111,7 +131,7 @@ func raise(s *policy.State, x, y side, leader policy.Member, a *policy.Alarms) {
 
 	regions := []string{x[0].Region, y[0].Region}
 	text := fmt.Sprintf("the link between regions %s and %s is cut: %s. Those servers work, and both regions still follow the leader, so nothing fails over. "+
-		"Repair the link, and leave the databases as they are. If the application may run on both sides, %s meanwhile, so that each region serves its own clients",
+		"Repair the link, and leave the databases as they are. If the application may run on both sides, %s meanwhile, so that each region serves its own clients; that can block changes",
 		regions[0], regions[1], strings.Join(clauses, ", and "), describeWayOut(leader, members))
 
 	split := alarm.RegionsSplit.New(text, members...)

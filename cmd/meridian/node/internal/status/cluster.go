@@ -28,6 +28,9 @@ const statusTimeout = 3 * time.Second
 // edgeStatusTimeout is the same for an edge. It allows for a new connection between continents.
 const edgeStatusTimeout = 1500 * time.Millisecond
 
+// siteTimeout is how long a voter's view may take to arrive through the leader.
+const siteTimeout = 1500 * time.Millisecond
+
 // Cluster asks every member for its status, and returns the cluster's status and problems as this node sees them.
 func (svc *Service) Cluster(ctx context.Context) policy.ClusterStatus { return svc.cluster(ctx, false) }
 
@@ -123,7 +126,23 @@ func (svc *Service) ask(ctx context.Context, s *policy.State, expiring bool) sur
 	}
 
 	replies := rpc.Broadcast(ctx, peers, find.Members(s), statusTimeout, callStatus, req, own)
+	svc.addDistantViews(ctx, replies)
 	return survey{ages: ages, replies: replies, secondaries: secondaries}
+}
+
+// addDistantViews asks through the leader for the views of the voters that it hears, but that have not replied to this node.
+// Otherwise the side of a split that works would not see that the other fails.
+func (svc *Service) addDistantViews(ctx context.Context, replies []rpc.Reply[rpc.StatusReply]) {
+	distant := split.Distant(svc.Leaders.LeaderLabel(), replies)
+	if len(distant) == 0 {
+		return
+	}
+
+	own := func(context.Context) (*rpc.SiteView, error) { return svc.Split.View(), nil }
+	for _, view := range rpc.Gather(ctx, svc.Peers, distant, siteTimeout, callSite, struct{}{}, own) {
+		at := slices.IndexFunc(replies, func(r rpc.Reply[rpc.StatusReply]) bool { return r.ID == view.ID })
+		replies[at].Value.Site = view.Value
+	}
 }
 
 // addMembers adds each member's status, and how many members the cluster can lose.

@@ -78,8 +78,12 @@ type Service struct {
 // callStatus is the call by which a node asks a member for its own status.
 const callStatus = "status"
 
+// callSite asks a voter only for its view of the other regions. The leader forwards it, and earlier releases do not know it.
+const callSite = "site"
+
 // RegisterHandlers registers the calls by which other nodes, and [Local], ask for the status.
 func (svc *Service) RegisterHandlers(port *peer.Port) {
+	port.Handle(callSite, rpc.JSONHandler(func(string, struct{}) *rpc.SiteView { return svc.Split.View() }))
 	port.Handle(callStatus, rpc.JSONHandler(func(from string, req rpc.StatusRequest) rpc.StatusReply {
 		if req.Withholding {
 			svc.DNSReach.Excuse(from)
