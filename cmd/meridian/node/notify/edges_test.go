@@ -36,7 +36,7 @@ func observeAlarms(n *Notifier, at func(second int) []policy.Alarm, kinds ...*al
 	for second := 0; second < 300; second += 5 {
 		n.ObserveProblems(Problems{Alarms: at(second)}, time.Unix(int64(1000+second), 0))
 		for _, k := range kinds {
-			for _, v := range noticesOf(n, alarmKey+k.Code) {
+			for _, v := range slices.Concat(noticesOf(n, alarmKey+k.Code), noticesOf(n, alarmKey+k.Code+edgesSuffix)) {
 				if !seen[v.ID] {
 					seen[v.ID] = true
 					got = append(got, fmt.Sprintf("%d s: %s %s %s", second, v.Severity, k.Code, v.What))
@@ -83,20 +83,17 @@ func TestSpreadingProblemOfEdgesStillFires(t *testing.T) {
 	}
 }
 
-// The receivers that were paged for a voter must also get the recovery, although only edges were left by then.
-func TestAlarmOfVoterAndEdgesStaysCritical(t *testing.T) {
-	n, edges := notifierWithEdges(t, 2)
+func TestEdgeDoesNotHideAVotersAlarm(t *testing.T) {
+	n, edges := notifierWithEdges(t, 1)
 	got := observeAlarms(n, func(second int) []policy.Alarm {
-		switch {
-		case second < 60:
-			return []policy.Alarm{onEdges(alarm.CompileFailed, edges[0]), alarm.CompileFailed.New("it fails", "ns1")}
-		case second < 120:
-			return []policy.Alarm{onEdges(alarm.CompileFailed, edges...)}
+		list := []policy.Alarm{onEdges(alarm.CompileFailed, edges...)}
+		if second < 60 || second >= 120 {
+			list = append(list, alarm.CompileFailed.New("it fails", "ns1"))
 		}
-		return nil
+		return list
 	}, alarm.CompileFailed)
 
-	want := []string{"30 s: critical compile-failed alarm", "90 s: critical compile-failed alarm", "150 s: critical compile-failed up"}
+	want := []string{"30 s: critical compile-failed alarm", "30 s: warning compile-failed alarm", "90 s: critical compile-failed up", "150 s: critical compile-failed alarm"}
 	if !slices.Equal(got, want) {
 		t.Errorf("notices = %q, want %q", got, want)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
@@ -21,6 +22,10 @@ const holdFor = alarm.UsualDelay
 
 // alarmKey precedes an alarm's code in the key of its notices.
 const alarmKey = "alarm/"
+
+// edgesSuffix ends the key of a critical alarm that edges have as a warning. It is a problem of its own, so that an edge
+// neither keeps a voter's page open nor hides its return.
+const edgesSuffix = "/edges"
 
 // maxQuoted limits the alarms whose texts one notice has.
 const maxQuoted = 3
@@ -66,7 +71,7 @@ func (w *watched) hold() time.Duration {
 		return 0
 	}
 	if code, ok := strings.CutPrefix(w.Key, alarmKey); ok && !w.Firing {
-		return alarm.Of(code).Hold()
+		return alarm.Of(strings.TrimSuffix(code, edgesSuffix)).Hold()
 	}
 	if k, ok := findingKind(w.Notice); ok {
 		return k.Delay
@@ -168,13 +173,18 @@ func (p Problems) byCause(s *policy.State, conds conditions) map[string]*watched
 			continue
 		}
 
-		w := add(alarmKey+a.Code, "member", "alarm", string(a.Severity), a.Text)
+		key := alarmKey + a.Code
+		if a.Severity != policy.SeverityCritical && alarm.Of(a.Code).Severity == policy.SeverityCritical {
+			key += edgesSuffix
+		}
+
+		w := add(key, "member", "alarm", string(a.Severity), a.Text)
 		w.Witnesses = append(w.Witnesses, a.Members...)
 		w.Regions, w.Services = union(w.Regions, a.Regions), append(w.Services, a.Services...)
 		if a.Members == nil { // those of the cluster can only be counted
 			w.Witnesses = append(w.Witnesses, fmt.Sprint("#", len(texts[w.Key])))
 		}
-		if a.Severity == policy.SeverityCritical { // edges may have it as a warning
+		if a.Severity == policy.SeverityCritical { // some members may have it as a warning
 			w.Severity = notification.Critical
 		}
 	}
@@ -277,6 +287,9 @@ func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 			delete(n.watched, key)
 		case w.What == memberLost && memberOf(s, key) == nil: // the notice of its removal resolves it
 			delete(n.watched, key)
+			if w.Firing && strings.HasPrefix(key, memberKey+change.ReplacedLabelPrefix) { // which a rejoined node does not get
+				list = append(list, recovery(s, w.Notice, "back", "the old record of a node that was rejoining is gone", now))
+			}
 		case w.Firing && !graver && !further && (present || unknown):
 			if w.extent().Exceeds(w.announced) {
 				list = append(list, w.announce(s, now))
