@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -42,7 +43,7 @@ func (s *State) DescribeEarlierLag(pool string, primary Primary) string {
 	failed := primary.Lost - int64(s.longestProbeCycle(&o.Spec))
 	outdated := primary.Lost-s.Clock > int64(currentFor) // a node without a leader has found the loss
 
-	var current, lagged, unknown []string
+	var current, lagged, unlimited, unknown []string
 	for i := range o.Spec.Endpoints {
 		e := &o.Spec.Endpoints[i]
 		name := pool + "/" + e.Name
@@ -53,6 +54,8 @@ func (s *State) DescribeEarlierLag(pool string, primary Primary) string {
 			lagged = append(lagged, name)
 		case outdated, v.Standing.Lagging && v.LaggingSince == 0:
 			unknown = append(unknown, name)
+		case !s.limitsLag(&o.Spec, e):
+			unlimited = append(unlimited, name)
 		default:
 			current = append(current, name)
 		}
@@ -63,12 +66,24 @@ func (s *State) DescribeEarlierLag(pool string, primary Primary) string {
 		clauses = append(clauses, nameReplicas(lagged)+" lagged before the primary failed, so a promotion there loses writes")
 	}
 	if len(current) > 0 {
-		clauses = append(clauses, nameReplicas(current)+" kept up until the primary failed")
+		clauses = append(clauses, nameReplicas(current)+" kept up until about when the primary failed")
+	}
+	if len(unlimited) > 0 {
+		clauses = append(clauses, "it is not known how far "+nameReplicas(unlimited)+" had fallen behind, because the monitor has no maxLag")
 	}
 	if len(unknown) > 0 {
 		clauses = append(clauses, "it is not known whether "+nameReplicas(unknown)+" kept up until the primary failed")
 	}
 	return strings.Join(clauses, "; ")
+}
+
+// limitsLag reports whether a monitor of an endpoint has a limit for its lag.
+func (s *State) limitsLag(pool *Pool, e *Endpoint) bool {
+	names, _ := pool.MonitorsOf(e).Names()
+	return slices.ContainsFunc(names, func(name string) bool {
+		o := s.Monitors.Ref(name)
+		return o != nil && o.Spec.LimitsLag()
+	})
 }
 
 // nameReplicas returns the subject of a clause, such as "replica orders/pg2".

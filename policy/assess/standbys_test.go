@@ -31,7 +31,7 @@ var (
 
 // setReplicas makes us a database whose primary is a, with the replicas r0, r1 and so on.
 func (d *deployment) setReplicas(replicas ...policy.Verdict) {
-	m := edited(d.T, monitor.Monitor{Name: "m"}, "redis: {port: 6379, role: observe}, interval: 2s, timeout: 1s")
+	m := edited(d.T, monitor.Monitor{Name: "m"}, "redis: {port: 6379, role: observe, maxLag: 20s}, interval: 2s, timeout: 1s")
 	d.state.Monitors.Set("m", policy.Object[monitor.Monitor]{Spec: m})
 	d.state.Verdicts.Set("us/a@m", policy.Verdict{Check: "us/a@m", Status: policy.Up, Ramp: 100, Standing: &policy.ReplicationStatus{Role: monitor.RolePrimary}})
 	d.state.Primaries.Set("us", policy.Primary{Endpoint: "a"})
@@ -102,17 +102,22 @@ func TestEarlierLag(t *testing.T) {
 	for name, c := range map[string]struct {
 		replica  policy.Verdict
 		stateAge time.Duration
+		noLimit  bool
 		want     string
 	}{
 		"broken long before":     {replica: lagging(time.Minute), want: "replica us/r0 lagged before"},
 		"stopped by the failure": {replica: lagging(2 * time.Second), want: "replica us/r0 kept up"},
 		"not lagging yet":        {replica: keepingUp, stateAge: 30 * time.Second, want: "replica us/r0 kept up"},
+		"without maxLag":         {replica: keepingUp, noLimit: true, want: "it is not known how far"},
 		"never measured":         {replica: unmeasured, want: "it is not known"},
 		"long without a leader":  {replica: keepingUp, stateAge: 10 * time.Minute, want: "it is not known"},
 	} {
 		d := newDeployment(t)
 		d.setReplicas(c.replica)
 		d.state.Clock = replicasNow - int64(c.stateAge)
+		if c.noLimit {
+			d.state.Monitors.Ref("m").Spec.Redis.MaxLag = 0
+		}
 
 		if got := d.state.DescribeEarlierLag("us", policy.Primary{Endpoint: "a", Lost: replicasNow}); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

@@ -306,6 +306,21 @@ func (m *Monitor) requiredRole() string {
 // ObservesRoles reports whether the monitor observes the role of a database server.
 func (m *Monitor) ObservesRoles() bool { return m.requiredRole() != "" }
 
+// LimitsLag reports whether a replica that is far behind counts as lagging. Over HTTP, the server decides that.
+func (m *Monitor) LimitsLag() bool {
+	switch {
+	case m.Postgres != nil:
+		return m.Postgres.MaxLag != 0
+	case m.MySQL != nil:
+		return m.MySQL.MaxLag != 0
+	case m.Redis != nil:
+		return m.Redis.MaxLag != 0
+	case m.MongoDB != nil:
+		return m.MongoDB.MaxLag != 0
+	}
+	return m.ObservesRoles()
+}
+
 // ReplicationGrant names the privilege with which a mysql monitor can tell a replica from a primary.
 const ReplicationGrant = "REPLICA MONITOR on MariaDB, or REPLICATION CLIENT on MySQL"
 
