@@ -12,6 +12,8 @@ func (s *Store) recordDiskFault(inst *instance, why string) {
 	fault := &diskFault{why, s.holder.newest().Index}
 	if inst != nil {
 		fault.lastLog = inst.raft.LastIndex()
+	} else if earlier := s.diskFault.Load(); earlier != nil { // the log may be ahead of the state
+		fault.lastLog = max(fault.lastLog, earlier.lastLog)
 	}
 	s.diskFault.Store(fault)
 }

@@ -218,8 +218,8 @@ func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 	case from.Snapshot == nil:
 		add(rankBlind, toneUnknown, c.Node+" does not answer DNS yet, and knows nothing of your services", c.Problem, "Ask another node, and read this node's log")
 	case c.Withholding && c.Problem != "":
-		add(rankBlind, toneUnknown, c.Node+" cannot store changes, so what it knows is out of date",
-			"it withholds its DNS answers while other nodes give newer ones; "+c.Problem, "Ask another node, and check this one's disk")
+		add(rankBlind, toneUnknown, c.Node+" cannot take changes, so what it knows is out of date",
+			"it withholds its DNS answers while other nodes give newer ones; "+c.Problem, "Ask another node, and check this one's log and its disk")
 	case c.Withholding:
 		add(rankBlind, toneUnknown, c.Node+" receives no changes from the leader, so what it knows is out of date",
 			"it withholds its DNS answers while other nodes give newer ones", "Ask another node, and check that the leader can connect to this one's cluster port")

@@ -108,7 +108,7 @@ func AddMissingMembers(c policy.ClusterStatus, othersLeader string, a *policy.Al
 
 	switch {
 	case c.Leader == "" && othersLeader != "" && c.Withholding && c.Problem != "":
-		alarm.NoLeader.Raise(a, "%s has no leader, although other nodes follow %s: it cannot store their changes, and leaves DNS queries to them; check its disk, and meanwhile use another node", c.Node, othersLeader)
+		alarm.NoLeader.Raise(a, "%s has no leader, although other nodes follow %s: it cannot take their changes, and leaves DNS queries to them; check its log and its disk, and meanwhile use another node", c.Node, othersLeader)
 	case c.Leader == "" && othersLeader != "" && c.Withholding:
 		alarm.NoLeader.Raise(a, "%s has no leader, although other nodes follow %s: it misses their changes, and leaves DNS queries to them; check that %[2]s can connect to its cluster port, and meanwhile use another node", c.Node, othersLeader)
 	case c.Leader == "" && slices.ContainsFunc(c.Members, func(m policy.MemberStatus) bool { return m.ID == c.ID && m.Witness }):

@@ -86,7 +86,7 @@ func (w *Watcher) ownView(ctx context.Context) (view notify.View) {
 
 	diskFailed := w.Members.Intake().DiskFailed
 	if diskFailed {
-		view.Remark = "because its disk is full or has failed"
+		view.Remark = "and its disk is full or has failed"
 	} else if leader, ok := w.Stranded.Stranded(); ok {
 		view.Remark = "although other nodes follow " + leader + ", which cannot reach its cluster port"
 	}
