@@ -81,7 +81,8 @@ func withVerdicts(s *policy.State, edges []policy.VerdictChange) *policy.State {
 // checkPool does the work of dropStaleRoles for a pool whose primary has been was.
 //
 // A stale claim that loses is withdrawn, which moves no writer. One that wins stays until the votes on it are in, because
-// its server may be alive. The other claims wait for that.
+// its server may be alive. The other claims wait for that. If the votes are tied, it is withdrawn too, because the writers
+// would otherwise stay for good with a server that no vantage finds writable.
 func (r *round) checkPool(next *policy.State, pool *policy.Pool, was *policy.Primary) {
 	is, _ := next.UpdatedPrimary(pool, r.now)
 	if is.Lost != 0 && was.Lost == 0 && r.mayHaveSuccessor(next, pool) {
