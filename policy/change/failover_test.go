@@ -373,7 +373,12 @@ func TestFailoverSuggestion(t *testing.T) {
 	dc.applyNow(PutReport{policy.EvacuationReport{ID: "d1", Plan: "leave", Result: policy.DrillDone, RTO: 1, Met: new(true), At: policy.EvacuationTimes{Ended: dc.now}}})
 
 	suggested := func(target string) string {
-		_, text := drill.NewSuggester(dc.s).For(target, nil)
+		plan, text := drill.NewSuggester(dc.s).Advise(target, nil, "")
+		if plan == "" {
+			return ""
+		}
+
+		text, _, _ = strings.Cut(text, ". ") // TestAdviceFollowsTheOutage covers the rest
 		return text
 	}
 
@@ -389,7 +394,7 @@ func TestFailoverSuggestion(t *testing.T) {
 
 	older := dc.s.Clone()
 	older.Feature = feature.Failovers - 1
-	name, _ := drill.NewSuggester(older).For("region/us", nil)
+	name, _ := drill.NewSuggester(older).Advise("region/us", nil, "")
 	mustEqual(t, "the plan at an older level", name, "")
 
 	dc.failOver()
