@@ -33,7 +33,7 @@ func (s *State) RoleVerdict(pool *Pool, e *Endpoint) *Verdict {
 // promote one. It returns "" if the primary is not lost, or there is no replica.
 //
 // Every replica stops replicating when its primary fails, and the probes may notice that first. Only lag that is older
-// than a probe cycle therefore counts.
+// than a probe cycle therefore counts. No lag proves little: until its timeout, a replica takes a silent link for an idle one.
 func (s *State) DescribeEarlierLag(pool string, primary Primary) string {
 	o := s.Pools.Ref(pool)
 	if o == nil || primary.Lost == 0 {
@@ -66,7 +66,7 @@ func (s *State) DescribeEarlierLag(pool string, primary Primary) string {
 		clauses = append(clauses, nameReplicas(lagged)+" lagged before the primary failed, so a promotion there loses writes")
 	}
 	if len(current) > 0 {
-		clauses = append(clauses, nameReplicas(current)+" kept up until about when the primary failed")
+		clauses = append(clauses, nameReplicas(current)+" reported no lag before the primary failed, but a replica can take a minute to notice a cut link")
 	}
 	if len(unlimited) > 0 {
 		clauses = append(clauses, "it is not known how far "+nameReplicas(unlimited)+" had fallen behind, because the monitor has no maxLag")

@@ -106,8 +106,8 @@ func TestEarlierLag(t *testing.T) {
 		want     string
 	}{
 		"broken long before":     {replica: lagging(time.Minute), want: "replica us/r0 lagged before"},
-		"stopped by the failure": {replica: lagging(2 * time.Second), want: "replica us/r0 kept up"},
-		"not lagging yet":        {replica: keepingUp, stateAge: 30 * time.Second, want: "replica us/r0 kept up"},
+		"stopped by the failure": {replica: lagging(2 * time.Second), want: "replica us/r0 reported no lag"},
+		"not lagging yet":        {replica: keepingUp, stateAge: 30 * time.Second, want: "replica us/r0 reported no lag"},
 		"without maxLag":         {replica: keepingUp, noLimit: true, want: "it is not known how far"},
 		"never measured":         {replica: unmeasured, want: "it is not known"},
 		"long without a leader":  {replica: keepingUp, stateAge: 10 * time.Minute, want: "it is not known"},
