@@ -130,8 +130,8 @@ func raise(s *policy.State, x, y side, leader policy.Member, a *policy.Alarms) {
 	}
 
 	regions := []string{x[0].Region, y[0].Region}
-	text := fmt.Sprintf("the link between regions %s and %s is cut: %s. Those servers work, and both regions still follow the leader, so nothing fails over. "+
-		"Repair the link, and leave the databases as they are. If the application may run on both sides, %s meanwhile, so that each region serves its own clients; that can block changes",
+	text := fmt.Sprintf("the link between regions %s and %s is cut: %s. Those servers work, and both regions still follow the leader, so those clients do not fail over. "+
+		"Repair the link, and leave the databases as they are. If the application may run on both sides, %s meanwhile, so that each region serves its own clients; that can block changes, and page that there is no leader",
 		regions[0], regions[1], strings.Join(clauses, ", and "), describeWayOut(leader, members))
 
 	split := alarm.RegionsSplit.New(text, members...)
