@@ -69,6 +69,11 @@ func testFullDisk(t *testing.T, edge bool) {
 	c, h := startWithReceiver(t, edge)
 	drained, failed := c.Regions[0], c.Regions[1]
 
+	key := "alarm/not-following"
+	if edge {
+		key += "/edges"
+	}
+
 	awaitAnswer := func(node int, r *harness.Region, own bool) {
 		t.Helper()
 		harness.Eventually(t, time.Minute, fmt.Sprintf("node %d serves %s: %v", node, r.Name, own), func() error {
@@ -81,7 +86,7 @@ func testFullDisk(t *testing.T, edge bool) {
 	awaitNotice := func(what string) {
 		t.Helper()
 		harness.Eventually(t, 2*time.Minute, "the notice "+what, func() error {
-			if n := h.count("alarm/not-following", what); n != 1 {
+			if n := h.count(key, what); n != 1 {
 				return fmt.Errorf("%d of them", n)
 			}
 			return nil
