@@ -112,7 +112,8 @@ type Route struct {
 //   - member, critical: A node or agent is silent for 10 s, or is removed.
 //   - member, critical: `meridian cluster check` has another critical [alarm](/docs/reference/alarms). All nodes and
 //     zones share the key `alarm/CODE`.
-//   - member, warning: Edges are lost, or give wrong answers. The key is `alarm/CODE` too.
+//   - member, warning: Edges are lost, or give wrong answers. The key is `alarm/CODE`, or `alarm/CODE/edges` if a voter
+//     would page for it.
 //   - member, info: A member joins.
 //   - leader, critical: A node has had [no leader](/docs/operate/notifications#without-a-leader) for `cluster.grace`.
 //   - leader, warning: The leader changes.
