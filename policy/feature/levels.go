@@ -138,7 +138,11 @@ const (
 	// Level 19 has a name for each of its subjects.
 	ReplicaLag = 19 // verdicts record whether a replica's lag has been known, and since when it lags
 	RealRuns   = 19 // runs judge servers as the answers do and record stalls, and a real one does not wait for its dead targets
+
+	// Level 20 has a name for each of its subjects.
+	Machines  = 20 // a drain of a registered server holds for its machine, and not for the next one with its address
+	JobTokens = 20 // the audit log counts short-lived tokens as one writer
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
-const Latest = ReplicaLag
+const Latest = Machines
