@@ -80,6 +80,10 @@ func dependencyError(revision uint64, target *policy.State, refusal *apierr.Erro
 
 // stateWithoutRevision returns s with the edits of one revision reversed.
 func stateWithoutRevision(s *policy.State, revision uint64) (*policy.State, error) {
+	if h := s.AuditHead; h != nil && revision < h.Since {
+		return nil, apierr.Errorf(apierr.NotFound, "cannot undo revision %d: the history reaches back only to revision %d (older changes have expired, or one was too large to keep); make the change by hand", revision, h.Since)
+	}
+
 	after, err := AtRevision(s, revision)
 	if err != nil {
 		return nil, err
