@@ -155,7 +155,9 @@ type State struct {
 	FormerAddresses *cowtree.Tree[FormerAddress] // by HostOf; empty below feature.Nodes
 	Stops           *cowtree.Tree[Stop]          // by member ID; empty below feature.Witnesses
 
-	AuditKept *cowtree.Tree[auditlog.Record] // evicted from Audit; see auditlog.AppendAndKeep; empty below feature.KeptEntries
+	AuditKept *cowtree.Tree[auditlog.Record] // evicted from Audit; see auditlog.Keeper; empty below feature.KeptEntries
+
+	FormerTokens *cowtree.Tree[FormerToken] // by ID; empty below feature.JobTokens
 }
 
 // RemovedByRecovery is the value in State.Removed for a node that was left out of a quorum recovery. It may rejoin under a new
@@ -331,5 +333,10 @@ func (s *State) AppendAudit(e auditlog.Entry) {
 	if s.Feature < feature.KeptEntries {
 		kept = nil
 	}
-	s.AuditHead = auditlog.AppendAndKeep(s.Audit, kept, s.AuditHead, s.Revision, e)
+
+	var isJob func(actor string) bool
+	if s.Feature >= feature.JobTokens {
+		isJob = s.IsJobToken
+	}
+	s.AuditHead = auditlog.Keeper{Kept: kept, IsJob: isJob}.Append(s.Audit, s.AuditHead, s.Revision, e)
 }

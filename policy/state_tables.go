@@ -87,6 +87,7 @@ var Tables = func() (list []Table) {
 		table[string]{'!', 70, func(s *State) **cowtree.Tree[string] { return &s.FailingReceivers }},
 		table[EntryPoint]{'>', 75, func(s *State) **cowtree.Tree[EntryPoint] { return &s.EntryPoints }},
 		table[bool]{'<', 76, func(s *State) **cowtree.Tree[bool] { return &s.Unpruned }},
+		table[FormerToken]{'$', 77, func(s *State) **cowtree.Tree[FormerToken] { return &s.FormerTokens }},
 	)
 }()
 

@@ -13,7 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 )
 
-// revokedTokens indexes the names of revoked tokens for as long as the audit log has them.
+// revokedTokens indexes the names of revoked tokens for as long as the audit log has them. From feature.JobTokens, the
+// state remembers them itself.
 type revokedTokens struct {
 	mu    sync.Mutex
 	index uint64 // of the newest state that was read
@@ -94,8 +95,8 @@ func (s *server) actorName(actor string) string {
 		return ""
 	}
 	state := s.cfg.Node.State()
-	if t, ok := state.Tokens.Get(actor); ok {
-		return t.Name
+	if name := state.TokenName(actor); name != "" {
+		return name
 	}
 	return s.revoked.name(state, actor)
 }

@@ -8,12 +8,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy/internal/statehash"
 )
 
-// AppendAndKeep adds an entry to records, evicts the oldest entries that exceed the limits, and returns the new head.
+// Append adds an entry to records, evicts the oldest entries that exceed the limits, and returns the new head.
 // last is the current head, or nil for an empty log, and revision is the current revision.
 //
-// It moves the evicted records of successful changes to kept, unless that is nil. kept holds the newest of each actor
-// and kind of change. They form no chain, and a large one no longer matches its hash.
-func AppendAndKeep(records, kept *cowtree.Tree[Record], last *Head, revision uint64, e Entry) *Head {
+// It moves the evicted records of successful changes to k.Kept, unless that is nil.
+func (k Keeper) Append(records *cowtree.Tree[Record], last *Head, revision uint64, e Entry) *Head {
 	var head Head
 	if last != nil {
 		head = *last
@@ -57,8 +56,8 @@ func AppendAndKeep(records, kept *cowtree.Tree[Record], last *Head, revision uin
 				head.Since = max(head.Since, e.Revision)
 				if e.Refused != "" {
 					head.Refused--
-				} else if kept != nil {
-					keep(kept, old, e)
+				} else if k.Kept != nil {
+					k.keep(old, e)
 				}
 			}
 			break

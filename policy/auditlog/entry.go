@@ -1,5 +1,5 @@
 // Package auditlog defines the entries of the audit log, and the hash chain that shows whether one was altered. It knows
-// nothing of the changes that they describe: package change writes them. Start reading at [Entry] and [Append].
+// nothing of the changes that they describe: package change writes them. Start reading at [Entry] and [Keeper.Append].
 package auditlog
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
-// Limits on the audit log in State. Older entries are evicted; [AppendAndKeep] saves some of them.
+// Limits on the audit log in State. Older entries are evicted; a [Keeper] saves some of them.
 const (
 	MaxEntries   = 10_000   // entries
 	MaxSize      = 64 << 20 // bytes of all entries; the newest is always kept

@@ -55,7 +55,7 @@ func backupState(s *policy.State, history bool) *policy.State {
 	b.Primaries = s.Primaries
 	b.EntryPoints = s.EntryPoints
 	b.Unpruned = s.Unpruned
-	b.Tokens = s.Tokens
+	b.Tokens, b.FormerTokens = s.Tokens, s.FormerTokens
 	b.Members, b.FormerAddresses = s.Members, s.FormerAddresses // to recognize the nameservers that were nodes
 	b.Secrets, b.Users = s.Secrets.Copy(), s.Users.Copy()
 

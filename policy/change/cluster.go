@@ -55,6 +55,9 @@ func (b RaiseFeature) apply(tx *txn) error {
 	if b.Level > tx.Feature {
 		tx.Feature = b.Level
 	}
+	if tx.base.Feature < feature.JobTokens {
+		tx.recallTokens(tx.base)
+	}
 	return nil
 }
 

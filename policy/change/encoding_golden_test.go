@@ -442,6 +442,8 @@ func TestStateGolden(t *testing.T) {
 	states["state-entries"].EntryPoints.Set(wwwHost, leadsElsewhere)
 	states["state-unpruned"] = policy.NewState()
 	states["state-unpruned"].Unpruned.Set("notification/pager", true)
+	states["state-tokens"] = policy.NewState()
+	states["state-tokens"].FormerTokens.Set("0a1b2c3d", policy.FormerToken{Name: "ci", GoneAt: 1, Job: true})
 	states["state-stops"] = policy.NewState()
 	states["state-stops"].Stops.Set("6f1c", policy.Stop{
 		Node: "ns3", Index: 18, Confirmed: &policy.StopConfirmation{At: 1, Actor: "t", Served: 17}, Shutdown: &sampleShutdown,

@@ -114,6 +114,7 @@ func (b Restore) apply(tx *txn) error {
 		}
 	}
 
+	tx.recallTokens(from)
 	tx.restoreSecondaryZones(from)
 	tx.restoreKeys(from, access, fresh)
 	kept := tx.keepRegistered(from)

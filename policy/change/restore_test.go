@@ -341,6 +341,7 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 	zones.FailingReceivers.Set("ops", "refused")
 	zones.EntryPoints.Set(wwwHost, leadsHere)
 	zones.Unpruned.Set("notification/pager", true)
+	zones.FormerTokens.Set("0a1b2c3d", policy.FormerToken{Name: "ci"})
 	zones.Undrains.Set("region/us", 1)
 	zones.FormerAddresses.Set("192.0.2.53", policy.FormerAddress{Kind: policy.FormerKept})
 	leave := strings.Fields(`IDs Removed Stops Staged Requests RequestLog Latencies Loads Sources Retractions NameLosses Undrains Registrants EmptiedDrains Sheds Weights Signals Handovers Sessions Notified Incidents Drafts

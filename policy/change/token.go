@@ -96,6 +96,7 @@ func (tx *txn) pruneTokens() {
 // deleteToken deletes a token and its join key.
 func (tx *txn) deleteToken(id string) {
 	tx.passOnOrigin(id)
+	tx.rememberToken(id)
 	tx.Tokens.Delete(id)
 	tx.setJoinKey(id, nil)
 }

@@ -10,8 +10,7 @@ import (
 
 // Actor returns a token's name for its ID. Users, nodes and unknown tokens come back unchanged.
 func Actor(s *policy.State, actor string) string {
-	token, _ := s.Tokens.Get(actor)
-	return cmp.Or(token.Name, actor)
+	return cmp.Or(s.TokenName(actor), actor)
 }
 
 // word matches a word of a message, including the dots, slashes and dashes of an ID.

@@ -25,6 +25,17 @@ func WithoutEdits(record auditlog.Record) auditlog.Entry {
 	return e
 }
 
+// ActorAndObject returns those two fields of a record's entry, with any escapes that JSON has added.
+func ActorAndObject(record auditlog.Record) (actor, object string) {
+	head, _, _ := bytes.Cut(record.Entry, []byte(`,"edits":`))
+	field := func(start string) string {
+		_, rest, _ := bytes.Cut(head, []byte(start))
+		value, _, _ := bytes.Cut(rest, []byte(`"`))
+		return string(value)
+	}
+	return field(`,"actor":"`), field(`,"object":"`)
+}
+
 // edits yields the JSON of each edit's ID, with its quotes, and the record's text from the start of that edit.
 func edits(record auditlog.Record) iter.Seq2[[]byte, []byte] {
 	return func(yield func(id, text []byte) bool) {
