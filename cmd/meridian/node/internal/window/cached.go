@@ -59,16 +59,23 @@ func (t *tracker) departed(q policy.WindowQuery) cacheStatus {
 	h := cacheStatus{served: map[string]bool{}}
 	now, of, endpoints := t.now(), serviceFilter(q.Services), setOf(q.Endpoints)
 	first := map[[2]string]bool{}
+	var awaited expiry
 	for i := range t.entriesOf(endpoints) {
 		e := &t.list[i]
-		if !of(e.service) || (e.index < q.Index && !e.window.isOpen(now)) { // it belongs to an earlier change
+		switch expired := !e.window.isOpen(now); {
+		case !of(e.service), expired && e.isLaterGuess(q):
+			continue
+		case expired && e.index < q.Index: // it belongs to an earlier change, for which a control may have had to wait
+			if isOfControl(q) && e.window.isOpen(q.DecidedAt) {
+				awaited.include(e.window)
+			}
 			continue
 		}
 
 		h.include(e.window)
 		h.last = timing.Later(h.last, e.lastAnswer)
 
-		if pair := [2]string{e.service, e.endpoint}; !e.stillServed && e.index >= q.Index && !first[pair] {
+		if pair := [2]string{e.service, e.endpoint}; !e.stillServed && e.index >= q.Index && !e.isLaterGuess(q) && !first[pair] {
 			first[pair] = true
 			if e.leftAt.After(h.left) {
 				h.left, h.applied = e.leftAt, e.applied
@@ -76,11 +83,22 @@ func (t *tracker) departed(q policy.WindowQuery) cacheStatus {
 		}
 	}
 
+	if awaited.until.After(h.until) {
+		h.include(awaited)
+	}
 	if len(q.Endpoints)+len(q.Hosts) > 0 && t.hosts.lost.isOpen(now) {
 		h.include(t.hosts.lost)
 	}
 	return h
 }
+
+// isLaterGuess reports whether a departure was only assumed at a restart, after the file had recorded the control in q.
+func (e *Departure) isLaterGuess(q policy.WindowQuery) bool {
+	return isOfControl(q) && e.savedTo != 0 && e.savedTo >= q.Index
+}
+
+// isOfControl reports whether q asks about a control, and says when that began.
+func isOfControl(q policy.WindowQuery) bool { return len(q.By) > 0 && !q.DecidedAt.IsZero() }
 
 // ClosedSince returns when the last of this node's answers with some endpoints or addresses expired, or the zero time if
 // it remembers none. closed is false while it serves one of them, or resolvers may cache such an answer.

@@ -47,6 +47,7 @@ type fileEntry struct {
 	TTL      uint32        `json:"ttl"`
 	ToGo     time.Duration `json:"toGo"` // negative if the window has closed
 	Stays    bool          `json:"stays,omitempty"`
+	SavedTo  uint64        `json:"savedTo,omitempty"`
 
 	WindowTTL uint32        `json:"windowTTL,omitempty"` // if other answers with its addresses last longer
 	Longer    time.Duration `json:"longer,omitempty"`    // by how much

@@ -96,10 +96,14 @@ func (st *Store) load() error {
 
 	for _, e := range r.Departed {
 		own := expiry{e.TTL, now.Add(e.ToGo - since)}
+		if e.ToGo+e.Longer+time.Duration(policy.WindowSlack) <= 0 { // it had closed, and must keep its time after a reboot
+			own.until = now.Add(e.ToGo - shown)
+		}
+
 		t.list = append(t.list, Departure{
 			service: e.Service, endpoint: e.Endpoint, cause: e.Cause, by: e.By, hosts: e.Hosts, index: e.Index, decided: e.Decided,
 			applied: ago(e.Applied), leftAt: now.Add(-e.Left - shown), lastAnswer: ago(e.Last), stillServed: e.Stays,
-			returnedAt: ago(e.Returned), expiry: own, window: expiry{max(e.TTL, e.WindowTTL), own.until.Add(e.Longer)},
+			returnedAt: ago(e.Returned), savedTo: e.SavedTo, expiry: own, window: expiry{max(e.TTL, e.WindowTTL), own.until.Add(e.Longer)},
 		})
 	}
 
@@ -135,7 +139,7 @@ func (st *Store) accountForRestart(journalled *policy.State, now *snapshot.Snaps
 
 	complete := now != nil && st.loaded && !st.reached.Before(journalled.Position())
 	if !complete {
-		t.assumeAllServed(journalled, now)
+		t.assumeServedSince(st.reached.Index, journalled, now)
 	}
 
 	switch {
@@ -225,7 +229,7 @@ func (st *Store) contents() (r fileContents, entries int) {
 		r.Departed[i] = fileEntry{
 			Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Hosts: e.hosts, Index: e.index, Decided: e.decided,
 			Applied: age(e.applied), Left: now.Sub(e.leftAt), Last: age(e.lastAnswer), TTL: e.ttl, ToGo: e.until.Sub(now), Stays: e.stillServed,
-			Returned: age(e.returnedAt),
+			Returned: age(e.returnedAt), SavedTo: e.savedTo,
 		}
 		if e.window.until.After(e.until) {
 			r.Departed[i].WindowTTL, r.Departed[i].Longer = e.window.ttl, e.window.until.Sub(e.until)

@@ -74,10 +74,15 @@ type hostLog struct {
 	lost    expiry                                 // of the answers that there was no room for, which may have any address
 	index   hostIndex
 	changes int
+
+	isDrained func(endpoint string) bool // as of the latest pruning
 }
 
 func newHostLog() hostLog {
-	return hostLog{stopped: map[origin]expiry{}, waiting: map[dnszone.Name]map[origin]withdrawal{}, index: newHostIndex()}
+	return hostLog{
+		stopped: map[origin]expiry{}, waiting: map[dnszone.Name]map[origin]withdrawal{}, index: newHostIndex(),
+		isDrained: func(string) bool { return false },
+	}
 }
 
 // stop records that some answers have stopped.
@@ -161,11 +166,15 @@ func (l *hostLog) confirm(zone dnszone.Name, followed func(withdrawal) bool, now
 }
 
 // prune drops expired entries. If too many remain, it gives up those that expire first.
+// The secondaries' entries of drained endpoints stay, because they date the drains' windows.
 func (l *hostLog) prune(now time.Time) {
 	defer l.compactIndex()
 
 	maps.DeleteFunc(l.stopped, func(o origin, e expiry) bool {
-		return !e.isOpen(now) && (!o.secondary || !e.isOpen(now.Add(-keepSecondaries)))
+		if o.secondary {
+			return !e.isOpen(now.Add(-keepSecondaries)) && !l.isDrained(o.endpoint)
+		}
+		return !e.isOpen(now)
 	})
 	if len(l.stopped) <= maxStopped {
 		return

@@ -8,6 +8,11 @@ import (
 // assumeAllServed assumes that the previous process served every endpoint of every service in s until now, with the
 // service's largest TTL. It skips the endpoints that the snapshot now, which may be nil, still serves.
 func (t *tracker) assumeAllServed(s *policy.State, now *snapshot.Snapshot) {
+	t.assumeServedSince(0, s, now)
+}
+
+// assumeServedSince is like assumeAllServed, for a node whose departures are known up to the log index savedTo.
+func (t *tracker) assumeServedSince(savedTo uint64, s *policy.State, now *snapshot.Snapshot) {
 	at := t.now()
 	served := map[[2]string]bool{}
 	if now != nil {
@@ -22,6 +27,7 @@ func (t *tracker) assumeAllServed(s *policy.State, now *snapshot.Snapshot) {
 			if !served[[2]string{id, e}] {
 				t.list = append(t.list, Departure{
 					service: id, endpoint: e, cause: policy.DepartureRestart, index: s.Index, leftAt: at, expiry: cached, window: cached,
+					savedTo: savedTo,
 				})
 			}
 		}
@@ -29,7 +35,7 @@ func (t *tracker) assumeAllServed(s *policy.State, now *snapshot.Snapshot) {
 
 	t.changes++
 	t.assumeHosts(s)
-	t.prune(at)
+	t.pruneFor(s, at)
 }
 
 // assumeHosts assumes that the endpoints in the list of departures left with the addresses that they have in s.

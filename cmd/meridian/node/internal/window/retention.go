@@ -1,7 +1,9 @@
 package window
 
 import (
+	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -49,14 +51,27 @@ func (q *quota) admit(e *Departure) bool {
 	return q[c] <= keepDepartures
 }
 
-// prune drops expired entries that are not among the latest, and enforces the size limit.
+// prune drops expired entries that are neither among the latest nor needed by a control, and enforces the size limit.
 func (t *tracker) prune(now time.Time) {
+	var s *policy.State
+	if t.settled != nil {
+		s = t.settled.State
+	}
+	t.pruneFor(s, now)
+}
+
+// pruneFor is like prune, with the controls in s, which may be nil.
+func (t *tracker) pruneFor(s *policy.State, now time.Time) {
 	if len(t.list) <= maxDepartures && len(t.hosts.stopped) <= maxStopped && now.Sub(t.pruned) < pruneInterval {
 		return
 	}
 
 	t.pruned = now
+	drains := sync.OnceValue(func() []policy.WindowQuery { return drainsIn(s) })
+	drained := sync.OnceValue(func() map[string]bool { return endpointsOf(drains()) })
+	t.hosts.isDrained = func(endpoint string) bool { return drained()[endpoint] }
 	t.hosts.prune(now)
+
 	if len(t.list) <= keepDepartures {
 		return
 	}
@@ -75,10 +90,15 @@ func (t *tracker) prune(now time.Time) {
 		excess += keepDepartures // so that the next changes need not prune again
 	}
 
+	var needed map[int]bool
+	if slices.Contains(latest, false) {
+		needed = t.neededBy(drains())
+	}
+
 	kept := t.list[:0]
 	for i := range t.list {
 		switch e := &t.list[i]; {
-		case latest[i], cached(e) && excess <= 0:
+		case latest[i], needed[i], cached(e) && excess <= 0:
 			kept = append(kept, *e)
 		case cached(e):
 			excess--
@@ -90,6 +110,73 @@ func (t *tracker) prune(now time.Time) {
 	if cap(t.list) > 4*len(t.list) {
 		t.list = slices.Clone(t.list)
 	}
+}
+
+// drainsIn returns the queries for the windows of the controls that keep endpoints out of the answers. s may be nil.
+func drainsIn(s *policy.State) (list []policy.WindowQuery) {
+	if s == nil {
+		return nil
+	}
+
+	for _, c := range s.Controls.All {
+		if c.Active() && c.Removes() {
+			list = append(list, s.WindowOf(c, c.CreationIndex()))
+		}
+	}
+	return list
+}
+
+// endpointsOf returns the endpoints of some queries.
+func endpointsOf(queries []policy.WindowQuery) map[string]bool {
+	all := map[string]bool{}
+	for _, q := range queries {
+		maps.Copy(all, setOf(q.Endpoints))
+	}
+	return all
+}
+
+// neededBy returns the positions of the entries that say when the windows of some controls closed. For each endpoint, those
+// are the last to expire from before the control, the last since, and the last of the control's own. So their number
+// depends on the drained endpoints, and not on their services.
+func (t *tracker) neededBy(drains []policy.WindowQuery) map[int]bool {
+	if len(drains) == 0 {
+		return nil
+	}
+
+	positions := map[string][]int{} // by endpoint, and by the object responsible
+	for i := range t.list {
+		e := &t.list[i]
+		positions[e.endpoint] = append(positions[e.endpoint], i)
+		positions[e.by] = append(positions[e.by], i)
+	}
+
+	type group struct {
+		endpoint            string
+		earlier, own, stays bool
+	}
+
+	needed := map[int]bool{}
+	for _, q := range drains {
+		last, of := map[group]int{}, serviceFilter(q.Services)
+		for _, name := range slices.Concat(q.Endpoints, q.By) {
+			for _, i := range positions[name] {
+				e := &t.list[i]
+				if !of(e.service) || e.isLaterGuess(q) {
+					continue
+				}
+
+				g := group{e.endpoint, e.index < q.Index, slices.Contains(q.By, e.by), e.stillServed}
+				if at, ok := last[g]; !ok || e.window.until.After(t.list[at].window.until) {
+					last[g] = i
+				}
+			}
+		}
+
+		for _, i := range last {
+			needed[i] = true
+		}
+	}
+	return needed
 }
 
 // latest returns the latest departures of each category, oldest first.

@@ -200,6 +200,9 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 
 	q = svc.Recorder.Tracker.withRemoved(q)
 	endpoints := setOf(q.Endpoints)
+	if isOfControl(q) {
+		q.DecidedAt = svc.Clock.Wall(q.DecidedAt.UnixNano())
+	}
 
 	in, view := serviceFilter(q.Services), svc.DNS.View() // the current view may be newer than the tracker
 	h := svc.Recorder.Tracker.cachedUntilExcept(view.Snapshot(), q)
@@ -225,13 +228,7 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 		return &d
 	}
 
-	published, applied := p.PublishedAt, svc.Publisher.AppliedAt(q.Index)
-	if h.left.After(published) { // a planned or gradual drain takes effect after its change
-		published, applied = h.left, h.applied
-	} else if svc.Publisher.PredatesProcess(q.Index) && !h.left.IsZero() { // the previous process published it
-		published, applied = h.left, h.applied
-	}
-
+	published, applied := svc.tookEffect(q, p.PublishedAt, h)
 	t.Published = age(published)
 	t.Journalled = age(p.JournalledAt)
 	t.Applied = age(applied)
@@ -242,6 +239,23 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 		t.ToGo = &d
 	}
 	return t
+}
+
+// tookEffect returns when this node published and applied the change in q. published is the publisher's time, which for an
+// old change is only the earliest that it remembers.
+func (svc *Service) tookEffect(q policy.WindowQuery, published time.Time, h cacheStatus) (_, applied time.Time) {
+	applied = svc.Publisher.AppliedAt(q.Index)
+	forgotten := applied.IsZero() || svc.Publisher.PredatesProcess(q.Index)
+
+	switch {
+	case h.left.After(published): // a planned or gradual drain takes effect after its change
+		return h.left, h.applied
+	case forgotten && !h.left.IsZero():
+		return h.left, h.applied
+	case forgotten && isOfControl(q) && q.DecidedAt.Before(published): // it took nothing out of this node's answers
+		return q.DecidedAt, applied
+	}
+	return published, applied
 }
 
 // replyCache caches the nodes' replies about windows. Publication is permanent, so a reply stays valid if the node

@@ -33,6 +33,7 @@ type Departure struct {
 	lastAnswer        time.Time // the last answer that named it; zero if none is known
 	returnedAt        time.Time // when a removal in island mode was undone; see recordReturns
 	movedAt           time.Time // when the writers left an old primary, if that was before leftAt; see confirmPromotions
+	savedTo           uint64    // for the guess after a restart: the log index up to which the file was complete
 	stillServed       bool      // it is still served, but with a lower TTL
 	// moreServices lists further services that it left, if there are too many to track one by one.
 	moreServices []snapshot.ServiceRef
