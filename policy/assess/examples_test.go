@@ -109,6 +109,7 @@ var examples = []example{
 		d.state.Members.Set("1", policy.Member{Node: "ns1", DNSAddress: "192.0.2.54:53"})
 		d.state.FormerAddresses.Set("192.0.2.53", policy.FormerAddress{Node: "ns1", Kind: policy.FormerAdvertised})
 	}},
+	{NameserverLocal, "", func(d *deployment) { d.setZone("@ NS meridian-0.meridian-peers.meridian.svc.cluster.local.") }},
 	{NodeUnlisted, "", func(d *deployment) {
 		d.state.Members.Set("1", policy.Member{Node: "ns1", DNSAddress: "192.0.2.53:53"})
 		d.state.Members.Set("2", policy.Member{Node: "ns2", DNSAddress: "192.0.2.54:53"})

@@ -87,6 +87,9 @@ const (
 	Bypassed Code = "bypassed"
 	// NameserverMoved means that a nameserver's records have the former address of a node.
 	NameserverMoved Code = "nameserver-moved"
+	// NameserverLocal means that a zone's NS records have a name under `.local` or inside Kubernetes, which other
+	// resolvers cannot look up.
+	NameserverLocal Code = "nameserver-local"
 	// NodeUnlisted means that a zone's NS records list some nodes, but leave out another.
 	NodeUnlisted Code = "node-unlisted"
 	// StaticSecondary means that a listed secondary of a zone with services does not follow failovers and drains.
@@ -390,6 +393,13 @@ var kinds = []Kind{
 		Next:    "Correct it",
 		Command: nameserversCommand,
 		Manual:  "/docs/zones/zones#change-the-ip-address-of-a-nameserver",
+	},
+	{
+		Code: NameserverLocal, Severity: policy.SeverityWarning, State: StateUp,
+		Cause:   "resolvers that prefer the zone's own NS records, such as BIND, answer SERVFAIL",
+		Next:    "Replace them with the names in the delegation",
+		Command: "meridian zone set {name} {name}. 3600 NS NAMESERVER",
+		Manual:  "/docs/operate/kubernetes#nameservers",
 	},
 	{
 		Code: NodeUnlisted, Severity: policy.SeverityNote, State: StateUp,

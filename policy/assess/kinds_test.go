@@ -53,7 +53,7 @@ func TestEveryKindIsComplete(t *testing.T) {
 			}
 		}
 
-		aboutZones := k.Code == NameserverMoved || k.Code == NodeUnlisted || k.Code == StaticSecondary // their findings have no target
+		aboutZones := k.Code == NameserverMoved || k.Code == NameserverLocal || k.Code == NodeUnlisted || k.Code == StaticSecondary // their findings have no target
 		need(k.Severity != "" && k.State != "", "a Severity and a State")
 		need(aboutZones || (k.Singular != "" && k.Plural != ""), "Singular and Plural")
 		need(k.Next != "" && strings.HasPrefix(k.Command, "meridian "), "Next, and a meridian Command")

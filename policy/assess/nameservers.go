@@ -18,6 +18,7 @@ type Nameservers struct {
 	nodes    map[string]policy.Member // by label: those that serve DNS
 	holders  map[string][]string      // by host: the labels of the nodes that have it
 	unlisted map[omission][]dnszone.Name
+	local    []dnszone.Name // the zones with a nameserver that other resolvers cannot look up
 }
 
 // A StaleNameserver is a zone's nameserver at a former address of a node.
@@ -93,6 +94,9 @@ func (v *Nameservers) Behind(servers ...policy.Nameserver) (labels []string) {
 func (v *Nameservers) judgeZone(z *dnszone.Zone) {
 	servers := v.state.Nameservers(z, z.Name)
 	listed := v.Behind(servers...)
+	if !z.Name.IsLocal() && slices.ContainsFunc(servers, isLocalNameserver) {
+		v.local = append(v.local, z.Name)
+	}
 
 	noClue := len(listed) == 0 && !slices.ContainsFunc(servers, v.namedLikeNode) // any of them may have been a node
 	mentioned := slices.Clone(listed)
@@ -111,6 +115,9 @@ func (v *Nameservers) judgeZone(z *dnszone.Zone) {
 		v.findUnlisted(z.Name, servers, mentioned)
 	}
 }
+
+// isLocalNameserver reports whether a nameserver has a local name to which the cluster's own zones give no address.
+func isLocalNameserver(n policy.Nameserver) bool { return len(n.Addresses) == 0 && n.Name.IsLocal() }
 
 // hostsWithGlue returns a nameserver's hosts, and its glue in the enclosing zones that the cluster serves.
 func (v *Nameservers) hostsWithGlue(n policy.Nameserver) []string {

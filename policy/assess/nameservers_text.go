@@ -19,7 +19,7 @@ type NameserverFinding struct {
 // String returns the finding and its remedy as one line.
 func (f NameserverFinding) String() string { return f.Text + ". " + f.Next + ": " + f.Command }
 
-// Findings returns a finding for each stale address, and for each set of nodes that zones leave out.
+// Findings returns a finding for each stale address, for each set of nodes that zones leave out, and for local names.
 func (v *Nameservers) Findings() (list []NameserverFinding) {
 	names := map[StaleNameserver][]dnszone.Name{}
 	for _, s := range v.Stale {
@@ -34,6 +34,9 @@ func (v *Nameservers) Findings() (list []NameserverFinding) {
 	}
 	for o, zones := range v.unlisted {
 		list = append(list, o.finding(zones))
+	}
+	if len(v.local) > 0 {
+		list = append(list, localFinding(v.local))
 	}
 
 	slices.SortFunc(list, func(a, b NameserverFinding) int {
@@ -85,5 +88,14 @@ func (o omission) finding(zones []dnszone.Name) NameserverFinding {
 	return NameserverFinding{
 		Finding: Finding{Code: NodeUnlisted, Severity: k.Severity, Text: text},
 		Next:    k.Next, Command: k.Command + " --add " + strings.Join(nodes, " --add "),
+	}
+}
+
+func localFinding(zones []dnszone.Name) NameserverFinding {
+	k := NameserverLocal.Kind()
+	text := fmt.Sprintf("The NS records of %s have names under .local or inside Kubernetes", dnszone.List(zones, len(zones)))
+	return NameserverFinding{
+		Finding: Finding{Code: NameserverLocal, Severity: k.Severity, Text: text},
+		Next:    k.Next, Command: strings.ReplaceAll(k.Command, "{name}", wording.ShellQuote(zones[0].String())),
 	}
 }

@@ -70,7 +70,12 @@ func (p *planner) nameFor(zone dnszone.Name, m policy.Member, given string) (dns
 
 	host := m.DNSHosts()[0]
 	if _, err := netip.ParseAddr(host); err != nil {
-		return parseHostname(host)
+		name, err := parseHostname(host)
+		if err == nil && name.IsLocal() {
+			return "", invalidf("node %s is known only as %s, which other resolvers cannot look up; "+
+				"give the zone an NS record with a public name instead, with meridian zone add", m.Node, name)
+		}
+		return name, err
 	}
 	if policy.IsNumberedLabel(m.Node) {
 		return parseHostname(m.Node + "." + domain.String())

@@ -157,7 +157,12 @@ func nodeNameservers(apex dnszone.Name, members []policy.MemberStatus, p *apierr
 		if a, ok := parseAddress(host); ok {
 			items = append(items, labels[i]+"="+host)
 			public = a.IsGlobalUnicast() && !policy.IsPrivateAddress(a)
-		} else if name, ok := dnszone.ParseHostname(host); ok && !name.Under(apex) {
+		} else if name, ok := dnszone.ParseHostname(host); ok && name.IsLocal() {
+			p.Add("/nameservers", "node %s is known only as %s, which other resolvers cannot look up; name the zone's nameservers "+
+				"yourself, as in meridian zone create %s --nameserver ns1=ADDRESS. Under Helm, that is the address of the Service "+
+				"whose name ends in -dns", m.Node, name, apex)
+			return nil, nil
+		} else if ok && !name.Under(apex) {
 			items = append(items, name.FQDN())
 			public = isPublic(name)
 		} else {
