@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/url"
 	"strings"
 	"time"
@@ -58,7 +59,7 @@ func logIn(cmd *cobra.Command, g *cli.GlobalFlags) error {
 	fmt.Fprintf(prompt, "In a browser on any machine, open %s\nand type this code within %.0f minutes:\n\n    %s\n\n",
 		codePage(begun, conn.LastAddress()), life.Minutes(), begun.Code)
 
-	session, r, err := cli.Decode[api.Session](awaitApproval(ctx, conn, begun.Secret, life))
+	session, r, err := cli.Decode[api.Session](awaitApproval(ctx, conn, begun.Secret, life, prompt))
 	if err != nil {
 		return err
 	}
@@ -93,8 +94,9 @@ func codePage(begun api.CLILogin, node *url.URL) string {
 }
 
 // awaitApproval returns the response with the session that secret becomes. It keeps asking after errors, because any node
-// can answer once the code is approved.
-func awaitApproval(ctx context.Context, conn *cli.Connection, secret string, life time.Duration) (*cli.Response, error) {
+// can answer once the code is approved. It shows each error once.
+func awaitApproval(ctx context.Context, conn *cli.Connection, secret string, life time.Duration, warnings io.Writer) (*cli.Response, error) {
+	shown := map[string]bool{}
 	deadline := time.Now().Add(life + 5*approvalPoll) // an approval at the last moment takes time to commit
 	for {
 		select {
@@ -109,6 +111,9 @@ func awaitApproval(ctx context.Context, conn *cli.Connection, secret string, lif
 			return r, nil
 		case time.Now().After(deadline):
 			return nil, errors.Join(errors.New("the code has expired; run meridian login again"), err)
+		case err != nil && ctx.Err() == nil && !shown[err.Error()]:
+			shown[err.Error()] = true
+			fmt.Fprintln(warnings, "warning: cannot ask whether the code is approved; still trying:", err)
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
+	"github.com/meridian-gtm/meridian/policy/document"
 )
 
 // A SavedContext holds a cluster's API addresses, its CA and the source of its token.
@@ -60,9 +61,22 @@ func ReadContexts() (p Contexts, file string, err error) {
 	d := yaml.NewDecoder(bytes.NewReader(text))
 	d.KnownFields(true)
 	if err := d.Decode(&p); err != nil && len(bytes.TrimSpace(text)) > 0 {
-		return p, file, fmt.Errorf("%s cannot be read: %w", file, err)
+		return p, file, contextsError(text, file, err)
 	}
 	return p, file, nil
+}
+
+// contextsError returns the error for a contexts file that cannot be decoded, with the cause if that is invisible.
+func contextsError(text []byte, file string, err error) error {
+	if before, _, found := bytes.Cut(text, []byte("\u00a0")); found {
+		line := 1 + bytes.Count(before, []byte("\n"))
+		return fmt.Errorf("%s cannot be read: %w; line %d has a no-break space (U+00A0); replace it with a normal space", file, err, line)
+	}
+
+	if _, syntax := document.RawTree(text, file); syntax != nil {
+		return syntax
+	}
+	return fmt.Errorf("%s cannot be read: %w", file, err)
 }
 
 // Write replaces the contexts file atomically, with mode 0600.

@@ -122,7 +122,7 @@ func ReadResponse(res *http.Response, err error) (*Response, error) {
 		if strings.HasPrefix(string(body), "Client sent an HTTP request to an HTTPS server") { // from net/http
 			return nil, fmt.Errorf("%s uses HTTPS; set --addr or MERIDIAN_ADDR to https://NAME:PORT, with a name from its certificate", res.Request.URL.Host)
 		}
-		return nil, fmt.Errorf("%s returned %s, which is not a Meridian API response; check --addr or MERIDIAN_ADDR", res.Request.URL.Host, res.Status)
+		return nil, fmt.Errorf("%s returned %s, which is not a Meridian API response; %s", res.Request.URL.Host, res.Status, foreignAdvice(res))
 	}
 
 	r.Code = cmp.Or(r.Code, message.LegacyCode(r.Detail))
@@ -130,6 +130,20 @@ func ReadResponse(res *http.Response, err error) (*Response, error) {
 		r.Detail = "the node at " + res.Request.URL.Host + " runs an older version that lacks this feature: upgrade it or use another node"
 	}
 	return nil, r
+}
+
+// foreignAdvice says what to do about a response that comes from something other than a node.
+func foreignAdvice(res *http.Response) string {
+	if to, err := res.Location(); err == nil {
+		to.RawQuery = "" // that of a login page is long, and may be secret
+		return fmt.Sprintf("it redirects to %s, and commands follow no redirect; if a node is there, put its address in --addr or MERIDIAN_ADDR", to.Redacted())
+	}
+
+	if strings.HasPrefix(strings.ToLower(res.Header.Get("WWW-Authenticate")), "basic") {
+		return "a proxy asks for basic authentication, which commands cannot give, because their token needs the same header; " +
+			"exempt /api/ from it, or put a node's own address in --addr or MERIDIAN_ADDR"
+	}
+	return "check --addr or MERIDIAN_ADDR"
 }
 
 // Decode unmarshals a response's DisplayBody, passing any earlier error through. The result is for printing: free text
