@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
@@ -24,8 +26,8 @@ func InitCommand() *cobra.Command {
 
 It writes node.yaml, starts the node, saves a context so that your other commands need no
 token, schedules daily backups, and adds the safety rule keep-names, which refuses mass
-deletions. Each run, on any node, prints a new join token, which lasts an hour. Only that
-token goes to standard output.`,
+deletions. Each run, on any node, prints a new join token, which lasts an hour, unless it
+changes a setting on a terminal. Only that token goes to standard output.`,
 		Example: `  sudo meridian init --region us-east
   sudo meridian init --region us-east --public-address 192.0.2.53 --allow 10.0.0.0/8
   sudo meridian init                # later, on any node, for another join token
@@ -183,6 +185,10 @@ func initAgain(m *machine) error {
 	}
 	if !running {
 		m.say("For a join token, run meridian init again once the node runs.")
+		return nil
+	}
+	if m.rewrite && m.origin == generated && term.IsTerminal(int(os.Stdout.Fd())) { // a script may be reading the token
+		m.say("For a join token, run meridian init again without flags.")
 		return nil
 	}
 
