@@ -33,6 +33,8 @@ type ClusterStatus struct {
 	NoBackups bool `json:"-"`
 	// NeedsJoinToken is set if a node is deployed to join unattended, as under Helm.
 	NeedsJoinToken bool `json:"-"`
+	// UnderChart is set if this node is a pod of the Helm chart, so that advice must name its values.
+	UnderChart bool `json:"-"`
 	// OthersLeader is the label of the leader that other nodes follow, if this node has none.
 	OthersLeader string `json:"-"`
 	// Withholding is set while this node answers no DNS queries, because it misses changes that other nodes serve.

@@ -102,7 +102,9 @@ func listenICMP(to netip.Addr) (conn *icmp.PacketConn, raw bool, err error) {
 		return conn, true, nil
 	}
 	if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EPROTONOSUPPORT) {
-		return nil, false, notSent("not probed: this node may not send ICMP; put its group into net.ipv4.ping_group_range, or give it CAP_NET_RAW")
+		return nil, false, notSent("not probed: this node may not send ICMP; allow it with sysctl -w net.ipv4.ping_group_range=\"%d %[1]d\", "+
+			"and keep that in /etc/sysctl.d (under Helm, in podSecurityContext.sysctls). Or give it CAP_NET_RAW, which systemd "+
+			"withholds unless a drop-in adds it to CapabilityBoundingSet= and AmbientCapabilities=", os.Getegid())
 	}
 
 	return nil, false, err

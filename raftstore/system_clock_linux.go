@@ -27,14 +27,22 @@ func Uptime() time.Duration {
 }
 
 // canCallAdjtimex reports whether wallClockUnsynced is safe to call. A seccomp filter, as containers and systemd units
-// have, may kill the process for that system call.
+// have, may kill the process for that system call, so there it takes [UseClockCheck].
 func canCallAdjtimex() bool {
+	if clockCheck.Load() != nil {
+		return true
+	}
+
 	status, err := os.ReadFile("/proc/self/status")
 	return err == nil && strings.Contains(string(status), "\nSeccomp:\t0\n")
 }
 
 // wallClockUnsynced reports whether the kernel considers the wall clock unsynchronized.
 func wallClockUnsynced() bool {
+	if unsynced := clockCheck.Load(); unsynced != nil {
+		return (*unsynced)()
+	}
+
 	var t unix.Timex
 	_, err := unix.Adjtimex(&t)
 	return err == nil && t.Status&unix.STA_UNSYNC != 0

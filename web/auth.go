@@ -40,8 +40,14 @@ var publicRoutes = map[string]bool{
 	"POST /auth/cli": true, "POST /auth/cli/collect": true,
 }
 
-// tokenHint is the advice in the response to a request without a valid token.
-const tokenHint = "send the header \"Authorization: Bearer TOKEN\", or set MERIDIAN_TOKEN for the CLI; root on any node needs none, and can create one with sudo meridian token create (if root has a context with this token, add --addr unix:DATA-DIR/api.sock)"
+// tokenHint returns the advice in the response to a request without a valid token.
+func (s *server) tokenHint() string {
+	const how = "send the header \"Authorization: Bearer TOKEN\", or set MERIDIAN_TOKEN for the CLI; "
+	if s.cfg.UnderChart {
+		return how + "the first admin token is in the Secret of the Helm release, or the one that its value tokenSecret names"
+	}
+	return how + "root on any node needs none, and can create one with sudo meridian token create (if root has a context with this token, add --addr unix:DATA-DIR/api.sock)"
+}
 
 // authenticate is middleware that identifies the caller by session cookie or bearer token and checks its role. It
 // rejects requests without valid credentials, unless the route is public.
@@ -63,7 +69,7 @@ func (s *server) authenticate(c *gin.Context) {
 
 	presented, ok := bearerToken(c.Request)
 	if !ok {
-		s.denyAccess(c, apierr.Errorf(unauthenticated, "this request needs a token: %s", tokenHint))
+		s.denyAccess(c, apierr.Errorf(unauthenticated, "this request needs a token: %s", s.tokenHint()))
 		return
 	}
 	if s.cfg.Local.Is(presented) {
@@ -84,7 +90,7 @@ func (s *server) authenticate(c *gin.Context) {
 	case !ok && strings.HasPrefix(presented, cliSecretPrefix):
 		s.authenticateCLI(c, presented)
 	case !ok:
-		s.denyAccess(c, apierr.Errorf(unauthenticated, "unknown token: %s", tokenHint))
+		s.denyAccess(c, apierr.Errorf(unauthenticated, "unknown token: %s", s.tokenHint()))
 	case token.Expired(s.stateClock()):
 		c.Set(claimedKey, token.ID)
 		s.denyAccess(c, apierr.Errorf(unauthenticated, "token %s has expired; ask an admin for a new one (meridian token create)", token.Name))

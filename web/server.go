@@ -53,6 +53,7 @@ type Config struct {
 	CallLoginCodes func(ctx context.Context, call any) (replies []json.RawMessage, silent []string)
 
 	Leaderless func() time.Duration // returns for how long the node has had no leader, or 0; may be nil
+	UnderChart bool                 // the node is a pod of the Helm chart, which has no sudo
 	Edge       bool                 // the node is an edge, and refuses reports from access logs and sidecars
 
 	BackupKeys BackupKeys // nil if no key or passphrase counts as retired

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
@@ -30,7 +31,10 @@ const predecessorEnv = "MERIDIAN_PREDECESSOR"
 func gracefulRestart() node.GracefulRestart {
 	wanted := make(chan os.Signal, 1)
 	signal.Notify(wanted, syscall.SIGHUP, syscall.SIGUSR2)
-	return node.GracefulRestart{Wanted: wanted, Start: startSuccessor, Level: func() (int, error) { return featureLevelOf(os.Args[0]) }}
+	return node.GracefulRestart{
+		Wanted: wanted, Start: startSuccessor, NotStarted: host.FailReload,
+		Level: func() (int, error) { return featureLevelOf(os.Args[0]) },
+	}
 }
 
 // featureLevelOf returns the highest feature level that a meridian binary supports.
@@ -88,8 +92,11 @@ func startSuccessor(sockets []*os.File) (io.ReadWriteCloser, error) {
 
 	exited := make(chan struct{})
 	go func() {
-		_ = cmd.Wait() // the new process logs its own errors
-		close(exited)
+		defer close(exited)
+
+		if err := cmd.Wait(); err != nil { // unless it has crashed, it has given a better cause
+			host.FailReload(fmt.Errorf("the new process ended (%w); see journalctl -u meridian", err))
+		}
 	}()
 	return &successor{ours, cmd.Process, exited}, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/grpclog"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/logqueue"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
@@ -36,7 +37,7 @@ func queueOutput(root *cobra.Command, asJSON bool) (logs *logqueue.Writer, close
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // unlike Ignore, this is not inherited by other programs
 
 	out := logqueue.New(root.OutOrStdout())
-	logs = logqueue.New(root.ErrOrStderr())
+	logs = logqueue.New(host.Prioritized(root.ErrOrStderr()))
 	logs.JSON = asJSON
 
 	if asJSON {

@@ -38,7 +38,7 @@ addresses in each node's cluster.join and start them. Nothing is lost.`,
 		Example: "  sudo meridian recover --config /etc/meridian/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := node.LoadConfig(file)
+			cfg, _, err := loadConfig(file, nil)
 			if err != nil {
 				return err
 			}

@@ -8,19 +8,23 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/resolver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/raftstore"
 )
 
 func serveCommand() *cobra.Command {
 	var file, level string
+	var checkOnly bool
 	c := &cobra.Command{
 		Use:   "serve --config node.yaml",
 		Short: "Run a node or a probe agent",
@@ -58,14 +62,31 @@ current binary and configuration file, and takes over once it is serving.`,
 		Example: "  meridian serve --config /etc/meridian/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if checkOnly {
+				_, err := node.LoadConfig(file)
+				return err
+			}
+
+			var served atomic.Bool
 			sockets, predecessor := inheritedFiles()
 			defer func() {
-				if err != nil && predecessor == nil {
+				err = host.Explain(err)
+				switch {
+				case err == nil:
+				case predecessor == nil:
 					_ = releaseStoredSockets()
+				case !served.Load():
+					host.FailReload(err)
 				}
 			}()
 
-			cfg, configErr := node.LoadConfig(file)
+			var check func(node.Config) error
+			if predecessor == nil { // otherwise it holds the ports
+				check = node.CheckStart
+				host.ClearReloadError()
+			}
+
+			cfg, text, configErr := loadConfig(file, check)
 			logs, closeOutput := queueOutput(cmd.Root(), wantsJSON(cfg, file))
 			defer closeOutput()
 
@@ -76,6 +97,7 @@ current binary and configuration file, and takes over once it is serving.`,
 
 			log := slog.New(logs.Handler(threshold))
 			warnOfOwner(log, cfg.DataDir)
+			arrangeClockCheck(log, cfg)
 
 			resolver.Install()
 			memory := availableMemory(os.DirFS("/"))
@@ -89,8 +111,10 @@ current binary and configuration file, and takes over once it is serving.`,
 				Terminal: !logs.JSON && term.IsTerminal(int(os.Stdout.Fd())),
 				Notify:   func(line string) { fmt.Fprintln(cmd.OutOrStdout(), line) },
 				Sockets:  sockets, Before: predecessor, Succession: gracefulRestart(), Manual: manual.Handler(ownManual()),
-				DroppedLines: logs.Dropped,
+				DroppedLines: logs.Dropped, ConfigFile: file,
 				Answers: func(sockets []*os.File) {
+					served.Store(true)
+					saveLastGood(text, log)
 					if err := notifySystemdReady(sockets); err != nil {
 						log.Warn("cannot notify systemd that this process is ready", "error", err)
 					}
@@ -121,7 +145,27 @@ current binary and configuration file, and takes over once it is serving.`,
 
 	c.Flags().StringVarP(&file, "config", "c", "/etc/meridian/node.yaml", "the node's configuration file")
 	c.Flags().StringVar(&level, "log-level", "info", "debug, info, warn or error; audit entries are logged at every level")
+
+	// The package's script asks this before it restarts a node.
+	c.Flags().BoolVar(&checkOnly, "check", false, "only check the configuration file")
+	c.Flag("check").Hidden = true
 	return c
+}
+
+// arrangeClockCheck lets a node in a sandbox learn whether the wall clock is synchronized, or logs why it cannot.
+func arrangeClockCheck(log *slog.Logger, cfg *node.Config) {
+	if cfg.Role == node.RoleAgent {
+		return
+	}
+
+	unsynced, err := host.ClockCheck()
+	if unsynced != nil {
+		raftstore.UseClockCheck(unsynced)
+	}
+
+	if err != nil && len(cfg.Cluster.Join) == 0 { // only a node without others depends on it
+		log.Warn("cannot tell whether the clock is synchronized; in a cluster of one node, a wrong clock after a reboot can end drains early", "error", err)
+	}
 }
 
 // warnOfOwner warns if root runs a node on another user's data. That is common in containers, so it is allowed.

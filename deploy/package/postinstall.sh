@@ -3,6 +3,8 @@
 set -e
 case "$1" in abort-*) exit 0 ;; esac
 
+new_config=
+
 create_user() {
 	# Skip systemd's user database, which lists a temporary "meridian" while a unit with DynamicUser runs.
 	export SYSTEMD_NSS_DYNAMIC_BYPASS=1
@@ -18,6 +20,7 @@ create_files() {
 		(umask 077 && printf '%s\n' '# Needed only to join a cluster, or to choose the first admin token.' '#MERIDIAN_TOKEN=' >/etc/meridian/environment)
 	fi
 	if [ ! -e /etc/meridian/node.yaml ]; then
+		new_config=yes
 		install -m 0640 -g meridian /usr/share/meridian/node.yaml /etc/meridian/node.yaml
 		echo 'Meridian is installed. Run "sudo meridian init --region REGION" on one machine.'
 		echo 'On the others, run "sudo meridian join --region REGION".'
@@ -36,20 +39,57 @@ can_hand_over() {
 		grep -qs "^Uid:[[:space:]]*$(id -u meridian)[[:space:]]" "/proc/$1/status"
 }
 
+# control ACTION UNIT. Debian's wrapper honours policy-rc.d.
+control() {
+	"$(command -v deb-systemd-invoke || echo systemctl)" "$@"
+}
+
+main_pid() {
+	systemctl show --property MainPID --value meridian.service
+}
+
+# The node owns this file, so root follows no link there, and prints no control characters.
+print_reload_error() {
+	dd if=/var/lib/meridian/reload-error iflag=nofollow,nonblock bs=4096 count=1 2>/dev/null | tr -d '\000-\011\013-\037'
+}
+
+# A failure leaves the package installed, so that it holds up no other upgrade.
 upgrade_running_node() {
-	pid=$(systemctl show --property MainPID --value meridian.service)
-	[ "$pid" != 0 ] || return 0
-	action=restart
-	if can_hand_over "$pid"; then action=reload; fi
-	# Debian's wrapper honours policy-rc.d.
-	"$(command -v deb-systemd-invoke || echo systemctl)" "$action" meridian.service ||
+	pid=$(main_pid)
+	if [ "$pid" = 0 ]; then
+		advise_start
+		return 0
+	fi
+
+	if can_hand_over "$pid"; then
+		control reload meridian.service && return 0
+		print_reload_error >&2
+		action=reload
+	else
+		# Unlike a reload, a restart with a broken file would leave no node.
+		/usr/bin/meridian serve --check && control restart meridian.service && return 0
+		action=restart
+	fi
+
+	if [ "$(main_pid)" = "$pid" ]; then
+		echo "Meridian's old version is still running. Correct the error, and then run: systemctl $action meridian" >&2
+	else
 		echo "Meridian could not $action into the new version. See: journalctl -u meridian" >&2
+	fi
+}
+
+# Removing the package disables the node, and keeps its data.
+advise_start() {
+	if [ -e /var/lib/meridian/tls ] && [ -z "$new_config" ] && ! systemctl --quiet is-enabled meridian.service; then
+		echo 'This machine has the data of a Meridian node, which is stopped and disabled. To start it, run:'
+		echo '  sudo systemctl enable --now meridian'
+	fi
 }
 
 # A restart drains and removes nothing.
 upgrade_running_sidecar() {
 	systemctl --quiet is-active meridian-sidecar.service || return 0
-	"$(command -v deb-systemd-invoke || echo systemctl)" restart meridian-sidecar.service ||
+	control restart meridian-sidecar.service ||
 		echo "Meridian's sidecar could not restart. See: journalctl -u meridian-sidecar" >&2
 }
 

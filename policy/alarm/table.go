@@ -275,6 +275,16 @@ var (
 			"or does not need it yet. An edge notifies only if it lacks a geolocation database.",
 		Remedy: "Replace the file, which needs no restart.",
 	})
+	ConfigBroken = declare(Kind{
+		Code: "config-broken", Severity: warning,
+		Meaning: "A member could not start again with its present node.yaml or Helm values. It runs on with its earlier settings.",
+		Remedy:  "Correct them before a restart or an upgrade.",
+	})
+	PathRestricted = declare(Kind{
+		Code: "path-restricted", Severity: warning,
+		Meaning: "The systemd unit hides a path in node.yaml, makes it read-only, or deletes its files when the member stops.",
+		Remedy:  "Use another path, or [lift the restriction](/docs/operate/install#systemd).",
+	})
 	ListenerCertificate = declare(Kind{
 		Code: "listener-certificate", Severity: critical, MildSeverity: warning, Audience: Receivers,
 		Meaning: "The certificate of `api.tls` or `dns.tls` has expired. It is a warning if it soon will.",
@@ -332,7 +342,7 @@ var (
 	})
 	ReferencesMissing = declare(Kind{
 		Code: message.ReferencesMissing, Severity: warning, MildSeverity: note,
-		Meaning: "`probing.reference` has too few targets outside your regions. It is a note with nodes in three regions.",
+		Meaning: "`probing.reference` has too few targets outside your regions. It is a note with nodes in three regions, or under Helm in one.",
 		Remedy:  "[List two](/docs/traffic/health#reference-targets).",
 	})
 	ReferenceUnreachable = declare(Kind{

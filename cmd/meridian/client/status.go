@@ -86,7 +86,7 @@ func runStatus(cmd *cobra.Command, g *cli.GlobalFlags) (ok bool, err error) {
 	}
 
 	base := res.Request.URL.Scheme + "://" + res.Request.URL.Host
-	if conn.IsLocal() { // a browser cannot open the socket
+	if conn.LastAddress().Scheme == "unix" { // a browser cannot open the socket
 		base = ""
 	}
 

@@ -30,3 +30,7 @@ func LoadConfig(file string) (*Config, error) { return nodeconfig.Load(file) }
 
 // ParseConfig parses and validates a node's configuration. The error lists every problem with its line and column.
 func ParseConfig(data []byte, file string) (*Config, error) { return nodeconfig.Parse(data, file) }
+
+// CheckStart returns an error if a valid configuration cannot start on this machine, where no member may be running. It
+// opens the listen addresses for a moment.
+func CheckStart(cfg Config) error { return nodeconfig.CheckStart(cfg, Config{}) }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/agent"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"
@@ -93,7 +94,7 @@ func (n *Node) newAPIServer() *http.Server {
 		Yield: n.yield, Behind: n.freshness.Behind, Incidents: n.incidents, Tracer: &n.incidents.Tracer,
 		LocalToken: n.localToken, ClockAhead: n.members.ClockAhead, ProviderProxy: n.cfg.Proxy.For,
 		Fits: n.admission.Check, CallLoginCodes: n.callLoginCodes, Leaderless: n.leaders.Leaderless, BackupKeys: n.dir,
-		Edge: n.cfg.Edge,
+		Edge: n.cfg.Edge, UnderChart: host.UnderChart(),
 	})
 	n.port.Handle(loginCodesCall, handler.ServeLoginCodes)
 

@@ -72,6 +72,8 @@ type Options struct {
 	// If it is nil, the entries are left for a later process.
 	Audit slog.Handler
 
+	ConfigFile string // where the configuration came from, so that later mistakes in it are reported; may be empty
+
 	Manual http.Handler // serves /docs on the API's port; may be nil
 
 	Sockets    []*os.File               // DNS sockets that are already open

@@ -54,6 +54,7 @@ func open(cfg Config, opts Options, needFiles bool) (_ *Node, err error) {
 	}()
 
 	n.files = reload.Open(cfg, n.log, n.registry)
+	n.files.Config = reload.WatchConfig(opts.ConfigFile, cfg, n.log)
 	if err := n.files.Err(); err != nil && needFiles {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ edge: false
 region: ""
 logLevel: info
 # Further node.yaml settings (docs/reference/node.md), such as {logFormat: json, probing: {allow: [10.0.0.0/8]}}.
+# A pod that cannot start with them keeps its last good settings, so run `meridian cluster check` after a change.
 config: {}
 
 # A Secret whose key "token" is the first admin token, which pods also join with. If unset, the chart generates one.

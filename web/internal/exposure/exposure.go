@@ -47,7 +47,7 @@ func List(s *policy.State, cluster policy.ClusterStatus, actorName func(string) 
 	add("tsig", "TSIG keys. Give the peers the new secret before you retire the old one.", tsigKeys(s))
 	add("secret", "Secrets. Change each one at the system that accepts it, and store the new value.", secrets(s))
 	add("passphrase", "Hand-written backup passphrases. Replace each on its node, and keep the old one for older backups.", passphrases(cluster))
-	always("certificate", "Revoke and replace any TLS certificate whose key was on the node.", certificates(s))
+	always("certificate", "Revoke and replace any TLS certificate whose key was on the node.", certificates(s, cluster))
 	always("change", "If the node ran in other hands, look for changes and receivers that are not yours.", []api.ExposedItem{
 		item("changes", "", "meridian audit --limit 1000"),
 		item("receivers", "", "meridian notify list"),
@@ -216,6 +216,11 @@ func passphrases(cluster policy.ClusterStatus) (list []api.ExposedItem) {
 			continue
 		}
 
+		if cluster.UnderChart {
+			list = append(list, item(m.Node, "the thief can open its new backups too; change the Secret that config.backup.passphraseFile names in the Helm values"))
+			continue
+		}
+
 		const detail = "the thief can open its new backups too; with Helm, change the Secret instead"
 		file := wording.ShellQuote(b.PassphraseFile)
 		list = append(list, item(m.Node, detail, "sudo cp -p "+file+" "+file+".old", "sudo tee "+file+" < NEW-PASSPHRASE-FILE > /dev/null"))
@@ -223,10 +228,15 @@ func passphrases(cluster policy.ClusterStatus) (list []api.ExposedItem) {
 	return list
 }
 
-func certificates(s *policy.State) (list []api.ExposedItem) {
+func certificates(s *policy.State, cluster policy.ClusterStatus) (list []api.ExposedItem) {
 	for _, c := range s.Certificates.All {
-		const detail = "the node had its key and the ACME account's; to order another, add a name to acme.names in each node.yaml"
-		list = append(list, item(strings.Join(c.Names, ", "), detail, "sudo systemctl reload meridian"))
+		const detail = "the node had its key and the ACME account's; to order another, add a name to "
+		names := strings.Join(c.Names, ", ")
+		if cluster.UnderChart {
+			list = append(list, item(names, detail+"config.acme.names in the Helm values"))
+		} else {
+			list = append(list, item(names, detail+"acme.names in each node.yaml", "sudo systemctl reload meridian"))
+		}
 	}
 	return list
 }

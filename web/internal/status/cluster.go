@@ -139,6 +139,9 @@ func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 			p.Summary = "probing.reference is incomplete on " + strings.Join(a.Members, ", ")
 			p.Cause = "a node that is cut off could take other regions for dead"
 			p.Next = "List two targets outside your regions in node.yaml"
+			if c.UnderChart {
+				p.Next = "List two targets outside your regions in config.probing.reference in the Helm values"
+			}
 			p.Command = ""
 			p.Manual = manualReference
 		}
@@ -174,11 +177,17 @@ func backupAdvice(c policy.ClusterStatus, s *policy.State) []problem {
 		return nil
 	}
 
-	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
+	p := problem{rank: rankAdvice, StatusProblem: api.StatusProblem{
 		Kind: "set-up", Tone: toneUnknown, Summary: "No node takes scheduled backups",
 		Next: "Unless you run meridian backup regularly, run this on two nodes or more", Command: "sudo meridian schedule-backups",
 		Manual: "/docs/operate/backup#schedule-backups",
-	}}}
+	}}
+	if c.UnderChart {
+		p.Next = "Unless you run meridian backup regularly, set config.backup in the Helm values"
+		p.Command = ""
+		p.Manual = "/docs/operate/kubernetes#backups"
+	}
+	return []problem{p}
 }
 
 // voterAdvice says what would stop with a region that holds half of the voters.
@@ -191,6 +200,9 @@ func voterAdvice(c policy.ClusterStatus) []problem {
 	risk, ok := health.SiteRiskOf(members)
 	if !ok {
 		return nil
+	}
+	if c.UnderChart {
+		risk.Next = "Spread the voters so that each region has fewer than half, with replicas and cluster.peers in the Helm values"
 	}
 
 	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"os/user"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -43,6 +44,18 @@ func AsInvoker(fn func() error) error {
 		err = fn()
 	}
 	return errors.Join(err, syscall.Seteuid(0), syscall.Setegid(group), syscall.Setgroups(groups), os.Setenv("HOME", home))
+}
+
+// GiveToInvoker makes the user behind sudo the owner of a new file, if that user owns its directory.
+func GiveToInvoker(f *os.File) {
+	var dir syscall.Stat_t
+	if SudoUser() == "" || syscall.Stat(filepath.Dir(f.Name()), &dir) != nil {
+		return
+	}
+
+	if os.Getenv("SUDO_UID") == strconv.Itoa(int(dir.Uid)) {
+		_ = f.Chown(int(dir.Uid), int(dir.Gid)) // not every file system has owners
+	}
 }
 
 // lookupUser is like [user.Lookup], but also finds the users of a directory service, which a static binary cannot.

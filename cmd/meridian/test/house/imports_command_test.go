@@ -2,7 +2,7 @@ package house
 
 // commandImports has the rules for the packages in cmd, except for the node.
 var commandImports = importRules{
-	"cmd/meridian":                     {"policy", "policy/feature", "cmd/meridian/internal/localadmin", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/logqueue", "cmd/meridian/internal/manual", "docs", "cmd/meridian/internal/resolver", "cmd/meridian/internal/setup"},
+	"cmd/meridian":                     {"cmd/meridian/internal/host", "cmd/meridian/internal/atomicfile", "raftstore", "policy", "policy/feature", "cmd/meridian/internal/localadmin", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/logqueue", "cmd/meridian/internal/manual", "docs", "cmd/meridian/internal/resolver", "cmd/meridian/internal/setup"},
 	"cmd/meridian/externaldns":         {"web/api", "policy", "policy/zonefile"},
 	"cmd/meridian/accesslog":           {},
 	"cmd/meridian/dnscheck":            {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
@@ -16,6 +16,7 @@ var commandImports = importRules{
 	"cmd/meridian/internal/typed":      {"policy"},
 	"cmd/meridian/internal/resolver":   {},
 	"cmd/meridian/internal/localadmin": {},
+	"cmd/meridian/internal/host":       {"cmd/meridian/internal/atomicfile"},
 	"cmd/meridian/internal/logqueue":   {},
 	"cmd/meridian/internal/setup":      {"cmd/meridian/internal/localaddr", "cmd/meridian/internal/localadmin", "cmd/meridian/node/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
 	"cmd/meridian/internal/shipper":    {"policy", "cmd/meridian/accesslog"},
@@ -36,10 +37,12 @@ var commandImports = importRules{
 		"cmd/meridian/client/internal/cli", "policy", "policy/document", "web/api",
 	},
 	"cmd/meridian/client/internal/cli": {
+		"cmd/meridian/internal/host",
 		"cmd/meridian/internal/atomicfile", "cmd/meridian/internal/localadmin", "policy", "policy/capacity",
 		"policy/document", "policy/wording", "web/api",
 	},
 	"cmd/meridian/client/internal/clustercmd": {
+		"cmd/meridian/internal/localadmin",
 		"cmd/meridian/client/internal/cli", "cmd/meridian/internal/atomicfile", "policy", "policy/backup", "web/api",
 	},
 	"cmd/meridian/client/internal/drillcmd": {
@@ -63,6 +66,7 @@ var commandImports = importRules{
 		"cmd/meridian/internal/localaddr", "cmd/meridian/internal/webserver", "policy", "web/api",
 	},
 	"cmd/meridian/client/internal/sidecarcmd": {
+		"cmd/meridian/internal/host",
 		"cmd/meridian/client/internal/cli", "cmd/meridian/client/internal/logfeed", "cmd/meridian/client/internal/sidecar",
 		"cmd/meridian/internal/atomicfile", "cmd/meridian/internal/webserver", "policy", "policy/document",
 	},

@@ -226,7 +226,11 @@ func (k *kubelet) schedule(pods ...*pod) {
 		_, err := k.hosts.WriteAt(fmt.Appendf(nil, "%99s\n", p.ip+" "+p.hostname), int64(100*slices.Index(k.pods, p)))
 		k.Must(err)
 	}
+	k.restart(pods...)
+}
 
+// restart starts pods at the addresses that they have.
+func (k *kubelet) restart(pods ...*pod) {
 	for _, p := range pods {
 		k.Must(os.MkdirAll(filepath.Join(p.DataDir, "lost+found"), 0o700))
 		cmd, exited := k.command(p, p.container.Args...), make(chan struct{})

@@ -215,3 +215,67 @@ func TestChartSpansThreeClusters(t *testing.T) {
 	}
 	k.boot()
 }
+
+// refusal runs the CLI in a pod until it fails and prints want.
+func (k *kubelet) refusal(p *pod, line, want string) {
+	k.T.Helper()
+	harness.Eventually(k.T, time.Minute, p.Name+": "+line, func() error {
+		out, err := k.command(p, strings.Fields(line)...).CombinedOutput()
+		if err == nil || !strings.Contains(string(out), want) {
+			return fmt.Errorf("%v, want a failure with %q in: %s", err, want, out)
+		}
+		return nil
+	})
+}
+
+func TestChartAdvises(t *testing.T) {
+	tier.Long(t, "starts the pods of a whole cluster")
+	t.Parallel()
+	k := newKubelet(t, 74)
+	k.install(k.documentedReleases("Install")[0], "meridian")
+	k.boot()
+	first := k.pods[0]
+
+	k.exec(first, "cluster check", "No problems found", 1)
+	out, _ := k.command(first, "status", "--verbose").CombinedOutput() // the exit code is about the services
+	for text, want := range map[string]bool{"config.backup in the Helm values": true, "sudo": false, "node.yaml": false, "localhost": false} {
+		if strings.Contains(string(out), text) != want {
+			t.Errorf("status mentions %q: %t, want %t in:\n%s", text, !want, want, out)
+		}
+	}
+
+	k.refusal(first, "zone create gtm.example.net --yes", "--nameserver")
+	k.exec(first, "zone create gtm.example.net --yes --nameserver "+first.hostname, "", 0)
+	k.refusal(first, "cluster check", "meridian zone set gtm.example.net gtm.example.net. 3600 NS NAMESERVER")
+	k.exec(first, "zone set gtm.example.net gtm.example.net. 3600 NS ns1.example.org.", "", 0)
+	k.exec(first, "cluster check", "No problems found", 1)
+}
+
+func TestChartKeepsLastGoodSettings(t *testing.T) {
+	tier.Long(t, "restarts the pods of a whole cluster")
+	t.Parallel()
+	k := newKubelet(t, 75)
+	upgrade := func(set string) manifests {
+		return renderChart(t, "meridian", chartDir, "--set=dns.containerPort="+k.dnsPort+",api.port="+k.apiPort, "--set="+set)
+	}
+
+	k.install(upgrade("region=us-east"), "meridian")
+	k.boot()
+
+	for set, cause := range map[string]string{
+		"config.probing.alow={10.0.0.0/8}": `unknown key "alow"`,
+		"config.cluster.grace=1ms":         "the grace period",
+	} {
+		t.Log("all containers restart with", set)
+		k.evict()
+		release := upgrade(set)
+		for _, p := range k.pods {
+			p.release = release
+		}
+
+		k.restart(k.pods...)
+		k.starts++ // for a new record
+		k.awaitCluster()
+		k.refusal(k.pods[0], "cluster check", cause)
+	}
+}

@@ -57,6 +57,13 @@ func TestPackages(t *testing.T) {
 	}
 
 	t.Run("deb", func(t *testing.T) { debLifeCycle(bootDebian(t, base, dir)) })
+	t.Run("reload", func(t *testing.T) { failedReloads(bootDebian(t, base, dir)) })
+	t.Run("sandbox", func(t *testing.T) { sandboxExplainsItself(bootDebian(t, base, dir)) })
+	t.Run("previous", func(t *testing.T) {
+		latest := harness.ReleasedCommits[len(harness.ReleasedCommits)-1]
+		hostShell(t, harness.Root, buildPrevious, "DIR="+dir, "ARCH="+runtime.GOARCH, "OLD="+latest)
+		failedUpgradeFromRelease(bootDebian(t, base, dir))
+	})
 	t.Run("init", func(t *testing.T) { initAndJoin(t, base, dir) })
 	t.Run("sidecar", func(t *testing.T) { sidecarsUnderSystemd(t, base, dir) })
 	t.Run("reboots", func(t *testing.T) { rebootsUnderLoad(t, base, dir) })
@@ -102,6 +109,7 @@ func bootDebianIn(t *testing.T, network *harness.Namespace, base, packages strin
 		"--quiet", "--register=no", "--keep-unit", "--link-journal=no", "--console=passive",
 		"--directory=" + dir, "--bind-ro=" + packages + ":/mnt", "--capability=CAP_NET_ADMIN",
 		"--network-namespace-path=" + filepath.Join(harness.NamespaceDir, d.net.Name), "--boot",
+		"--system-call-filter=adjtimex clock_adjtime", // as on a real machine; without CAP_SYS_TIME, they can only read
 	}
 
 	t.Cleanup(func() {
@@ -217,7 +225,8 @@ func debLifeCycle(d *debian) {
 
 	d.expect("apt-get remove -y meridian", "remain in /var/lib/meridian")
 	d.expect("systemctl show -P ActiveState meridian; grep edited /etc/meridian/node.yaml", "inactive")
-	d.expect("apt-get install -y /mnt/1.0.1/*.deb; systemctl enable --now meridian; "+askMail, mailAddress)
+	d.expect("apt-get install -y /mnt/1.0.1/*.deb", "stopped and disabled")
+	d.expect("systemctl enable --now meridian; "+askMail, mailAddress)
 	d.expect("apt-get purge -y meridian; test -s /var/lib/meridian/admin.token", "")
 	d.expect("echo left=$(find /etc /usr -name '*meridian*').", "left=.")
 }

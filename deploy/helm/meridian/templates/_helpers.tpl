@@ -73,3 +73,11 @@ securityContext:
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
 {{- end }}
+
+{{/*
+Tells Meridian that it runs under this chart, and where to keep its last good settings. Unlike a flag or a key of
+node.yaml, a variable does not stop an older image.
+*/}}
+{{- define "meridian.volumeEnv" -}}
+- {name: MERIDIAN_CHART_VOLUME, value: /var/lib/meridian}
+{{- end }}

@@ -19,6 +19,8 @@ spec:
         - name: recover
           {{- include "meridian.container" $ | nindent 10 }}
           args: [recover, --config, /etc/meridian/{{ $pod }}.yaml, --yes]
+          env:
+            {{- include "meridian.volumeEnv" $ | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/meridian}
             - {name: config, mountPath: /etc/meridian, readOnly: true}

@@ -54,6 +54,7 @@ spec:
             - name: MERIDIAN_TOKEN
               valueFrom:
                 secretKeyRef: {name: {{ include "meridian.tokenSecret" . }}, key: token}
+            {{- include "meridian.volumeEnv" . | nindent 12 }}
             # For the CLI under kubectl exec.
             - {name: MERIDIAN_ADDR, value: "unix:/var/lib/meridian/api.sock"}
           ports:

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -94,6 +95,8 @@ func trialAdvice(checks []api.TrialCheck, advice string) string {
 	for _, c := range checks {
 		switch {
 		case !c.Blocking || c.Result != policy.TrialUnknown:
+		case strings.Contains(c.Detail, "probing.allow") && host.UnderChart():
+			return unprobed + "If its address is private, add its network to " + host.Setting("probing.allow")
 		case strings.Contains(c.Detail, "probing.allow"):
 			return unprobed + "If its address is private, run sudo meridian init --allow NETWORK on each node, or set probing.allow"
 		default:

@@ -16,6 +16,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -126,6 +127,9 @@ func backupToFile(cmd *cobra.Command, conn *cli.Connection, params *api.CreateBa
 		}
 		if err == nil {
 			h, err = backup.Check(f)
+		}
+		if err == nil {
+			localadmin.GiveToInvoker(f)
 		}
 
 		return err

@@ -16,6 +16,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/sidecar"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/policy/feed"
 )
@@ -65,6 +66,7 @@ func run(cmd *cobra.Command, g *cli.GlobalFlags) error {
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGHUP, os.Interrupt)
 	defer signal.Stop(signals)
 
+	cmd.Root().SetErr(host.Prioritized(cmd.ErrOrStderr()))
 	log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
 	cfg, s, err := open(cmd, g, log)
 	if err != nil {

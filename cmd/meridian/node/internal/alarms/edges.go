@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/message"
@@ -167,6 +168,8 @@ func isLeft(m policy.MemberStatus) bool {
 func AddEdgeSetting(a *policy.Alarms, record *policy.Member, setting bool) {
 	switch {
 	case record == nil || record.Edge == setting:
+	case host.UnderChart():
+		alarm.EdgeSetting.Raise(a, `the Helm values have "edge: %t", which does not convert a pod that has joined; change that value back, or remove the node and delete its volume`, setting)
 	case setting:
 		alarm.EdgeSetting.Raise(a, `node.yaml has "edge: true", but this node joined as a voter, and stays one; remove that line, or empty its data directory and run meridian join --edge`)
 	default:

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
@@ -65,6 +66,8 @@ func AddMissingReferences(a *policy.Alarms, s *policy.State, addr string, target
 	}
 
 	switch {
+	case host.UnderChart() && len(regions) <= 1: // as the chart installs it, which cannot know any targets
+		alarm.ReferencesMissing.Mild().Raise(a, "if this region is cut off, its nodes may take the servers in other regions for dead; to prevent that, list %d targets outside your regions in %s", minReferenceTargets, host.Setting("probing.reference"))
 	case len(regions) >= enoughRegions && len(targets) == 0:
 		alarm.ReferencesMissing.Mild().Raise(a, "probing.reference is empty, so a node that is cut off together with its region would take the other regions for dead, and send all who still reach it to its own; to prevent that, list %d targets outside your regions", minReferenceTargets)
 	case len(regions) >= enoughRegions:

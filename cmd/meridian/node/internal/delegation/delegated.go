@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
@@ -38,9 +39,9 @@ func dnsListeners(nodes []policy.Member, own []string) (list []netip.AddrPort) {
 	}
 
 	for _, addr := range own {
-		if host, port, _ := net.SplitHostPort(addr); host == "" || net.ParseIP(host).IsUnspecified() {
-			for _, host := range interfaceAddresses() {
-				addrs = append(addrs, net.JoinHostPort(host, port))
+		if ip, port, _ := net.SplitHostPort(addr); ip == "" || net.ParseIP(ip).IsUnspecified() {
+			for _, a := range host.Addresses() {
+				addrs = append(addrs, net.JoinHostPort(a.String(), port))
 			}
 		}
 	}
@@ -48,17 +49,6 @@ func dnsListeners(nodes []policy.Member, own []string) (list []netip.AddrPort) {
 	for _, addr := range addrs {
 		if to, err := netip.ParseAddrPort(addr); err == nil && !to.Addr().IsUnspecified() {
 			list = append(list, to)
-		}
-	}
-	return list
-}
-
-// interfaceAddresses returns this machine's IP addresses, or none if a sandbox hides them.
-func interfaceAddresses() (list []string) {
-	addrs, _ := net.InterfaceAddrs()
-	for _, a := range addrs {
-		if network, ok := a.(*net.IPNet); ok {
-			list = append(list, network.IP.String())
 		}
 	}
 	return list

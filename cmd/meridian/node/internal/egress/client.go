@@ -13,6 +13,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 )
 
 const (
@@ -109,15 +111,15 @@ func (c Client) RoundTrip(req *http.Request) (*http.Response, error) {
 // The proxy resolves a name again, and might get another address. With TLS, the server there would still need the name's
 // certificate. Without TLS, the proxy is therefore given the address.
 func (c Client) checked(req *http.Request) (*http.Request, error) {
-	host := req.URL.Hostname()
+	name := req.URL.Hostname()
 	encrypted := req.URL.Scheme == "https"
-	if encrypted && matches(c.Proxy.Unchecked, host) {
+	if encrypted && matches(c.Proxy.Unchecked, name) {
 		return req, nil
 	}
 
-	addrs, err := net.DefaultResolver.LookupNetIP(req.Context(), "ip", host)
+	addrs, err := net.DefaultResolver.LookupNetIP(req.Context(), "ip", name)
 	if err != nil {
-		return nil, fmt.Errorf("cannot check the destination's address: %w; if only the proxy can resolve it, use HTTPS and add it to proxy.unchecked in node.yaml", err)
+		return nil, fmt.Errorf("cannot check the destination's address: %w; if only the proxy can resolve it, use HTTPS and add it to %s", err, host.Setting("proxy.unchecked"))
 	}
 
 	for _, addr := range addrs {
@@ -135,12 +137,12 @@ func (c Client) checked(req *http.Request) (*http.Request, error) {
 
 // checkTunnel returns an error unless a proxy has opened a tunnel. It does not quote the proxy, which knows the password.
 func checkTunnel(_ context.Context, proxy *url.URL, req *http.Request, res *http.Response) error {
-	advice := "let it connect there, or add that host to proxy.direct in node.yaml"
+	advice := "let it connect there, or add that host to " + host.Setting("proxy.direct")
 	switch res.StatusCode {
 	case http.StatusOK:
 		return nil
 	case http.StatusProxyAuthRequired, http.StatusUnauthorized:
-		advice = "check the user and password in proxy.url in node.yaml"
+		advice = "check the user and password in " + host.Setting("proxy.url")
 	}
 	return fmt.Errorf("the proxy %s returned %d %s for %s; %s", proxy.Host, res.StatusCode, http.StatusText(res.StatusCode), req.Host, advice)
 }

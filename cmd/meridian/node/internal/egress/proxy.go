@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
@@ -90,7 +91,7 @@ func (p *Proxy) Hint() string {
 	if p != nil || os.Getenv("HTTPS_PROXY")+os.Getenv("https_proxy") == "" {
 		return ""
 	}
-	return "; HTTPS_PROXY is set on the node but not used, so set proxy.url in node.yaml if you need a proxy"
+	return "; HTTPS_PROXY is set on the node but not used, so set " + host.Setting("proxy.url") + " if you need a proxy"
 }
 
 // MayHaveReplied reports whether a response's status may be the proxy's own, and not the destination's. Without TLS there
@@ -110,7 +111,7 @@ func (p *Proxy) StatusHint(req *http.Request, code int) string {
 	proxy, _ := p.For(req)
 	hint := "; that may come from the proxy " + proxy.Host
 	if code == http.StatusUnauthorized || code == http.StatusProxyAuthRequired {
-		hint += ", so check the user and password in proxy.url in node.yaml"
+		hint += ", so check the user and password in " + host.Setting("proxy.url")
 	}
 	return hint
 }

@@ -2,13 +2,17 @@ package membership
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"os"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
@@ -155,6 +159,7 @@ func (m *Manager) bootstrapCluster() (*change.Change, error) {
 var startupFiles = []string{
 	datadir.JournalDir, datadir.HistoryDir, datadir.GeoDir, datadir.WindowFile, datadir.BreakGlassTokenFile, datadir.AuditFile,
 	datadir.TemporaryCertFile, datadir.LocalTokenFile, datadir.EnrollingDir, crashloop.File, policy.SocketName, "lost+found",
+	host.ReloadErrorName, host.LastGoodName,
 }
 
 // checkDataDirEmpty returns an error if the data directory holds anything that a previous cluster may have left.
@@ -184,11 +189,13 @@ func (m *Manager) awaitPeers(ctx context.Context) (exists bool, err error) {
 			if addr == m.Config.Cluster.Advertise || peer.IsVacant(ctx, addr) {
 				continue
 			}
-			if v, err := peer.DiscoverCluster(ctx, addr); err == nil {
+
+			v, err := peer.DiscoverCluster(ctx, addr)
+			if err == nil {
 				m.Log.Info("joining the existing cluster", "cluster", v.Cluster, "peer", addr)
 				return true, nil
 			}
-			unknown = append(unknown, addr)
+			unknown = append(unknown, addr+" ("+silenceCause(err)+")")
 		}
 
 		if len(unknown) == 0 {
@@ -208,6 +215,20 @@ func (m *Manager) awaitPeers(ctx context.Context) (exists bool, err error) {
 		case <-time.After(discoveryInterval):
 		}
 	}
+}
+
+// silenceCause says why a peer was not reached. Unlike the error's own text, it stays the same between attempts.
+func silenceCause(err error) string {
+	var lookup *net.DNSError
+	switch isLookup := errors.As(err, &lookup); {
+	case isLookup && lookup.IsNotFound:
+		return "its name does not exist"
+	case isLookup:
+		return "its name cannot be looked up, because the DNS resolver fails"
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return "connection refused"
+	}
+	return "no answer"
 }
 
 // newAdminToken returns the bootstrap admin token and its record. It uses the given MERIDIAN_TOKEN, or 256 random bits

@@ -156,7 +156,7 @@ type Probing struct {
 	// /128. A node never probes its own ports. Use the same list on every node.
 	Allow []netip.Prefix `json:"allow,omitempty"`
 	// Reference lists the [reference targets](/docs/traffic/health#reference-targets) that the node contacts to test its own
-	// network, each as `tcp://ADDRESS:PORT`. While none responds, and no node or endpoint in another region does either,
+	// network, each as `ADDRESS:PORT` or `tcp://ADDRESS:PORT`. While none responds, and no node or endpoint in another region does either,
 	// the node does not vote on health. Without it, replies from the node's own region count too. If all are silent in a
 	// cluster of one node, it keeps its answers and raises a critical alarm.
 	Reference []string `json:"reference,omitempty"`
@@ -244,6 +244,13 @@ func (c *Config) setDefaults() {
 		c.Cluster.RaftMultiplier = 1
 	}
 	c.Backup.setDefaults()
+
+	c.Probing.Reference = slices.Clone(c.Probing.Reference)
+	for i, target := range c.Probing.Reference {
+		if _, _, err := net.SplitHostPort(target); err == nil && !strings.Contains(target, "/") {
+			c.Probing.Reference[i] = "tcp://" + target
+		}
+	}
 }
 
 // Validate returns an error that lists every problem in c, or nil.
@@ -317,7 +324,7 @@ func (c *Config) Validate() error {
 
 	for i, r := range c.Probing.Reference {
 		addr, ok := strings.CutPrefix(r, "tcp://")
-		if !ok {
+		if !ok || strings.HasPrefix(addr, ":") {
 			p.Add(fmt.Sprintf("/probing/reference/%d", i), "%q is not a reference target (an address that the node contacts to test its own network); write tcp://ADDRESS:PORT", r)
 			continue
 		}

@@ -53,7 +53,7 @@ cluster:
   grace: 10ms
 probing:
   allow: ["10.0.0.1/8"]
-  reference: ["192.0.2.7:443", "tcp://192.0.2.7"]
+  reference: ["udp://a.b:443", "tcp://192.0.2.7"]
 `
 
 	_, err := Parse([]byte(text), "node.yaml")

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/policy/alarm"
 )
 
@@ -33,6 +34,7 @@ type watcher struct {
 func (w *watcher) loadFirst() {
 	w.seen = w.stat()
 	if _, err := w.load(); err != nil {
+		err = host.Explain(err)
 		w.failure.Store(&err)
 	}
 }
@@ -74,6 +76,7 @@ func (w *watcher) reloadIfChanged() {
 	w.seen = now
 	changed, err := w.load()
 	if err != nil {
+		err = host.Explain(err)
 		w.failure.Store(&err)
 		if !same {
 			w.logFailure()

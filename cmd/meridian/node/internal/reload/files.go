@@ -19,6 +19,7 @@ import (
 // Files holds the content of the files that a node's configuration names.
 type Files struct {
 	API, DNS *Certificate // nil unless the listener has certificate files, or gets its certificate from OpenACME
+	Config   *ConfigFile  // the configuration itself; may be nil
 
 	geo      geoDatabases
 	watchers []*watcher
@@ -100,6 +101,10 @@ func (f *Files) AddAlarms(a *policy.Alarms) {
 			kind.Raise(a, "a file cannot be loaded, so %s; replace the file, which needs no restart: %v", effect, err)
 		}
 	}
+
+	if f.Config != nil {
+		f.Config.AddAlarms(a)
+	}
 }
 
 // Run watches the files, and keeps copies of the geographic databases, until ctx is done.
@@ -107,6 +112,9 @@ func (f *Files) Run(ctx context.Context) error {
 	var all sync.WaitGroup
 	defer all.Wait()
 
+	if f.Config != nil {
+		all.Go(func() { _ = f.Config.Run(ctx) }) // it never fails
+	}
 	for _, w := range f.watchers {
 		w.logFailure()
 		all.Go(func() { _ = timing.Every(ctx, filePoll, w.reloadIfChanged) })

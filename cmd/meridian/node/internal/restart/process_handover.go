@@ -26,6 +26,8 @@ type Config struct {
 	Wanted <-chan os.Signal                                              // each value requests a restart
 	Start  func(sockets []*os.File) (line io.ReadWriteCloser, err error) // starts the new process, and returns a connection to it, which may have a method Kill()
 	Level  func() (int, error)                                           // returns the highest feature level of the binary that Start would run; may be nil
+
+	NotStarted func(error) // is told why a requested process was not started; may be nil
 }
 
 // Requiring returns a copy of c that refuses to start a binary below the cluster's feature level. Such a process could
@@ -133,6 +135,9 @@ func AwaitNewProcess(ctx context.Context, s Config, before *OldProcess, sockets 
 		if err == nil {
 			conn, err = s.Start(files)
 			CloseAll(files)
+		}
+		if err != nil && s.NotStarted != nil {
+			s.NotStarted(err)
 		}
 
 		if err == nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
@@ -81,7 +82,7 @@ func (svc *Service) cluster(ctx context.Context, brief bool) policy.ClusterStatu
 func (svc *Service) raftStatus(s *policy.State) policy.ClusterStatus {
 	c := policy.ClusterStatus{
 		Node: svc.Config.Node, ID: svc.ID(), Role: "none", Applied: s.Index,
-		Authority: alarms.AuthorityStatus(s.Cluster, time.Now()),
+		Authority: alarms.AuthorityStatus(s.Cluster, time.Now()), UnderChart: host.UnderChart(),
 	}
 
 	store := svc.Members.RaftStore()
