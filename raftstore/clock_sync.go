@@ -101,10 +101,21 @@ func (s *Store) SyncClock(ctx context.Context) error {
 	now := s.holder.clocks()
 	mark, ok := keeper.Checkpoint(now)
 	if !ok {
-		return nil
+		return s.raiseCheckpoint(mark)
 	}
 
 	return errors.Join(saveCheckpoint(s.cfg.Dir, clockFile, mark, false), s.saveWall(now))
+}
+
+// raiseCheckpoint replaces the checkpoint of an earlier boot with a later lower bound, so that the time for which a node
+// runs without a leader is not lost.
+func (s *Store) raiseCheckpoint(bound ClockCheckpoint) error {
+	saved, err := readCheckpoint(s.cfg.Dir, clockFile)
+	exact := saved.Boot != "" && saved.Boot == bound.Boot
+	if err != nil || exact || saved.Clock >= bound.Clock {
+		return nil
+	}
+	return saveCheckpoint(s.cfg.Dir, clockFile, ClockCheckpoint{Clock: bound.Clock}, false)
 }
 
 // saveWall saves how far the wall clock is ahead of the State clock, if that has changed. It is read after a reboot,
@@ -126,6 +137,16 @@ func CopyClockOffset(from, to string) error {
 		return nil // a damaged disk must not prevent a recovery
 	}
 	return saveCheckpoint(to, wallFile, mark, true)
+}
+
+// CopyClock copies the checkpoint of the State clock from one of Raft's directories to another, so that a recovered
+// cluster continues from the old one's time, and not from that of its last change.
+func CopyClock(from, to string) error {
+	mark, err := readCheckpoint(from, clockFile)
+	if err != nil {
+		return nil // a damaged disk must not prevent a recovery
+	}
+	return saveCheckpoint(to, clockFile, mark, true)
 }
 
 // saveCheckpoint replaces a file in Raft's directory. If durable is set, it syncs the content first.

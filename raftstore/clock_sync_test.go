@@ -3,6 +3,7 @@ package raftstore
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -302,5 +303,34 @@ func TestCorrectionIsNoDowntime(t *testing.T) {
 	})
 	if !roughlyEqual(got+time.Second, 2*off) {
 		t.Errorf("counted %v once the clock was synchronised, want %v", got, 2*off)
+	}
+}
+
+// The time that a node runs without a leader reaches a recovered cluster, even if the node has rebooted meanwhile.
+func TestTimeWithoutALeaderIsKept(t *testing.T) {
+	for _, reboots := range []int64{0, 1} {
+		list, clocks := newFakeClocks(2)
+		nodes := newCluster(t, 2, clocks).nodes
+		nd, m := nodes[0], list[0]
+		nd.write("first")
+		eventually(t, "the node is in step", func() bool {
+			return nd.store.SyncClock(t.Context()) == nil && nd.store.holder.timekeeper.Report(nd.store.holder.clocks()).InStep && nd.store.SyncClock(t.Context()) == nil
+		})
+
+		before := nd.store.State().Clock
+		nodes[1].stop()
+		nd.stop()
+		m.boots.Add(reboots)
+		nd.start()
+		eventually(t, "it looks for a leader", func() bool { return nd.store.Status().Role == "candidate" })
+		m.elapsed.Add(int64(time.Hour))
+
+		recovered := t.TempDir()
+		if err := errors.Join(nd.store.SyncClock(t.Context()), CopyClock(nd.cfg.Dir, recovered)); err != nil {
+			t.Fatal(err)
+		}
+		if mark, err := readCheckpoint(recovered, clockFile); err != nil || !roughlyEqual(time.Duration(mark.Clock-before), time.Hour) {
+			t.Errorf("after %d reboots, the clock went on by %v (error %v), want an hour", reboots, time.Duration(mark.Clock-before), err)
+		}
 	}
 }
