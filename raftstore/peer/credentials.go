@@ -72,8 +72,12 @@ var errKeyRefused = errors.New("the other end has not proved the key that the cl
 
 // IsUntrusted reports whether a call failed because either end did not accept the other's key or certificate.
 func IsUntrusted(err error) bool {
+	if errors.Is(err, errKeyRefused) || errors.As(err, new(x509.UnknownAuthorityError)) {
+		return true
+	}
+
 	var alert *net.OpError // crypto/tls does not export the type of a received alert
-	return errors.Is(err, errKeyRefused) || (errors.As(err, &alert) && alert.Err.Error() == badCertificate.Error())
+	return errors.As(err, &alert) && alert.Err.Error() == badCertificate.Error()
 }
 
 // badCertificate is the alert that a server sends if VerifyConnection fails.

@@ -149,3 +149,14 @@ func TestSponsoredChain(t *testing.T) {
 		t.Errorf("sponsors = %x, want %x", sponsors, want)
 	}
 }
+
+// A disk from before keys were recorded knows only its authority, which a rekey replaces.
+func TestAnotherAuthorityIsUntrusted(t *testing.T) {
+	old := startPort(t, newTestIdentity(t, must(NewAuthority("c1")), "n1"))
+	rekeyed := startPort(t, newTestIdentity(t, must(NewAuthority("c1")), "n2"))
+	rekeyed.Handle("echo", echo)
+
+	if _, err := old.Call(t.Context(), rekeyed.Addr().String(), "echo", nil); !IsUntrusted(err) {
+		t.Errorf("error = %v, want one that IsUntrusted recognizes", err)
+	}
+}
