@@ -42,6 +42,10 @@ type JoinRequest struct {
 	Witness bool  `json:"witness,omitempty"` // the node serves no DNS
 	Edge    bool  `json:"edge,omitempty"`    // the node gets no vote
 
+	// CheckMemory asks for a refusal with the code message.NoMemory if a node with so many bytes would leave the
+	// configuration little or no room. Earlier releases ignore it.
+	CheckMemory int64 `json:"checkMemory,omitempty"`
+
 	// Key is the join key that the joiner proved it knows. The server sets it, to support single-use tokens.
 	Key []byte `json:"-"`
 }

@@ -81,7 +81,7 @@ func (n *Node) connectCluster() {
 		Leaders: n.leaders, Log: n.log, Registry: n.registry, Validated: &n.validated,
 		SavedAhead: raftstore.SavedClockAhead(n.dir.Path(datadir.RaftDir)), OnState: n.applyState,
 		OnCommit: n.recordCommit, OnRestore: n.recorder.Tracker.NoteRestore, OnRemoved: n.vantage.UpdateProbes,
-		Lead: n.lead, Memory: n.opts.Memory, Admit: n.admission.Admit, Trust: n.trust,
+		Lead: n.lead, Memory: n.opts.Memory, Admit: n.admission.Admit, CheckMemory: n.admission.CheckJoin, Trust: n.trust,
 		Answers: n.dnsReach.Answers, Reloaded: n.opts.Before != nil,
 		AskAround: func(ctx context.Context) { n.link.AskAround(ctx) },
 	})

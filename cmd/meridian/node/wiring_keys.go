@@ -1,8 +1,6 @@
 package node
 
 import (
-	"slices"
-
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/edge"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rekey"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
@@ -24,14 +22,15 @@ func (n *Node) connectKeys() {
 	n.trust.Removed = n.members.IsRemoved
 	n.trust.Refused = n.members.HandleRefusal
 	n.trust.Node = &trust.Node{
-		Address: n.port.Addr().String(), State: n.appliedState, Progress: n.keyring.Progress,
+		Address: n.port.Addr().String(), State: n.appliedState, Progress: n.keyring.Progress, Failed: n.members.CheckRemoved,
 		UpToDate: func() bool {
 			return !n.members.CatchingUp() && n.leaders.Leaderless() == 0 && n.freshness.Lag().For == 0
 		},
 	}
-	n.trust.Addrs = func() []string {
-		addrs := slices.Clone(n.cfg.Cluster.Join)
-		for _, m := range append(n.members.OtherVoters(), edge.Some(n.State(), n.id.Get(), 1)...) {
+	n.trust.Join = n.cfg.Cluster.Join
+	n.trust.Known = func() []string {
+		addrs := n.members.VoterAddrs()
+		for _, m := range edge.Some(n.State(), n.id.Get(), 1) { // it may have stayed where it was when all voters moved
 			addrs = append(addrs, m.Cluster)
 		}
 		return addrs

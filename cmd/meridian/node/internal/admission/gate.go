@@ -267,6 +267,29 @@ func (g *Gate) smallestNode(s *policy.State) (node string, memory int64) {
 	return node, memory
 }
 
+// CheckJoin returns an error with the code message.NoMemory if the state would be near or over the limit of a node that is
+// about to join. That node replaces any member of its name.
+func (g *Gate) CheckJoin(joiner policy.Member) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	u := g.usage()
+	after := u.state.Clone()
+	for id, m := range u.state.Members.Refs {
+		if m.Node == joiner.Node {
+			after.Members.Delete(id)
+		}
+	}
+	after.Members.Set(joiner.ID, joiner)
+
+	u.size.add(g.growth(u.state, after), 1)
+	u.node, u.memory = joiner.Node, joiner.Memory
+	if text := u.shortage(); text != "" {
+		return apierr.Errorf(apierr.Conflict, "%s", text).WithCode(message.NoMemory)
+	}
+	return nil
+}
+
 // AddAlarm warns if the state is near or over the limit.
 func (g *Gate) AddAlarm(a *policy.Alarms) { g.Usage().addAlarm(a) }
 

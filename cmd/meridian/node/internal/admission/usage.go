@@ -61,8 +61,15 @@ func (u Usage) room() string {
 
 // addAlarm warns if the state is near or over the limit.
 func (u Usage) addAlarm(a *policy.Alarms) {
+	if text := u.shortage(); text != "" {
+		alarm.MemoryLow.Raise(a, "%s", text)
+	}
+}
+
+// shortage describes a state that is near or over the limit, and returns "" for any other.
+func (u Usage) shortage() string {
 	if u.memory == 0 || u.Bytes() <= u.Limit()*warningPercent/100 {
-		return
+		return ""
 	}
 
 	consequence := fmt.Sprintf("a change that adds more than %d MiB is refused", (u.Limit()-u.Bytes())>>20)
@@ -73,6 +80,6 @@ func (u Usage) addAlarm(a *policy.Alarms) {
 		consequence += ", and a failover or a restart may crash that node"
 	}
 
-	alarm.MemoryLow.Raise(a, "the configuration and zones need about %s of memory, and %s, so %s; %s",
+	return fmt.Sprintf("the configuration and zones need about %s of memory, and %s, so %s; %s",
 		mebibytes(u.Bytes()), u.room(), consequence, u.advice())
 }

@@ -118,7 +118,7 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 		}
 	}
 
-	a.trust = &trust.Keeper{Dir: a.dir, Log: a.log, Addrs: a.nodeAddrs, Removed: a.isRemoved, Refused: a.logRefusal}
+	a.trust = &trust.Keeper{Dir: a.dir, Log: a.log, Join: cfg.Cluster.Join, Known: a.assignedAddrs, Removed: a.isRemoved, Refused: a.logRefusal}
 	if a.port, err = peer.New(peer.Config{Listener: a.cluster, Logger: a.log, Verify: a.trust.Verify}); err != nil {
 		return nil, err
 	}

@@ -10,24 +10,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
-// nodeAddrs returns the cluster addresses to contact: those in the last assignment, then those in cluster.join.
-func (a *Agent) nodeAddrs() (addrs []string) {
-	seen := map[string]bool{}
-	add := func(addr string) {
-		if !seen[addr] {
-			seen[addr] = true
-			addrs = append(addrs, addr)
-		}
-	}
-
+// assignedAddrs returns the cluster addresses in the last assignment.
+func (a *Agent) assignedAddrs() (addrs []string) {
 	if t := a.assignment.Load(); t != nil {
 		for _, m := range t.Nodes {
-			add(m.Cluster)
+			addrs = append(addrs, m.Cluster)
 		}
-	}
-
-	for _, addr := range a.cfg.Cluster.Join {
-		add(addr)
 	}
 	return addrs
 }
@@ -35,7 +23,7 @@ func (a *Agent) nodeAddrs() (addrs []string) {
 // pollAssignment asks the next node for the agent's assignment, in the background. It skips a node that has not
 // answered the last request, so a hung node delays nothing.
 func (a *Agent) pollAssignment(ctx context.Context) {
-	addrs := a.nodeAddrs()
+	addrs := a.trust.NodeAddrs()
 	a.turn++
 	addr := addrs[a.turn%len(addrs)]
 
@@ -87,7 +75,8 @@ func (a *Agent) applyAssignment(addr string, next assignment, err error) {
 		if time.Since(a.lastContact) > warnNoAssignmentAfter {
 			a.lastContact = time.Now()
 			a.logIfInvalid()
-			a.log.Warn("no probe assignment received recently; check whether this agent was removed (meridian cluster status)", "last asked", addr, "error", err)
+			a.log.Warn("no probe assignment received recently; check whether this agent was removed (meridian cluster status). "+
+				"If the nodes have moved, list their new addresses in cluster.join, and restart it", "last asked", addr, "error", err)
 		}
 		return
 	}

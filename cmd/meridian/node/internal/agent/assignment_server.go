@@ -54,6 +54,10 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 	}
 
+	if as.Vantage.Removed() {
+		return nil, apierr.Errorf(apierr.Unavailable, "this node was removed from the cluster, and assigns no probes")
+	}
+
 	s := as.State()
 	self, ok := s.Members.Get(from)
 	if !ok {

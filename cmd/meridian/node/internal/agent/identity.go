@@ -51,7 +51,7 @@ func (a *Agent) obtainIdentity(ctx context.Context) error {
 	}
 
 	began := time.Now()
-	return membership.RetryJoin(ctx, a.cfg.Cluster.Join, func(addr string) (final bool, err error) {
+	return membership.RetryJoin(ctx, a.trust.NodeAddrs, func(addr string) (final bool, err error) {
 		if err = a.joinAt(ctx, addr, reserved); err == nil {
 			return true, nil
 		}
@@ -164,7 +164,7 @@ func (a *Agent) runMaintenance(ctx context.Context) error {
 		}
 
 		if t.Self.Cluster != a.cfg.Cluster.Advertise {
-			if err := membership.CheckAgentCopy(ctx, a.port, a.nodeAddrs(), a.instance, a.cfg.DataDir); err != nil {
+			if err := membership.CheckAgentCopy(ctx, a.port, a.trust.NodeAddrs(), a.instance, a.cfg.DataDir); err != nil {
 				return err
 			}
 		}
@@ -190,7 +190,7 @@ func (a *Agent) maintainMembership(ctx context.Context, t *assignment) {
 // tryEachNode calls do for one node after another until it succeeds. operation describes the action in the log.
 func (a *Agent) tryEachNode(ctx context.Context, operation string, do func(ctx context.Context, addr string) error) {
 	var err error
-	for _, addr := range a.nodeAddrs() {
+	for _, addr := range a.trust.NodeAddrs() {
 		limit, cancel := context.WithTimeout(ctx, 5*time.Second)
 		err = do(limit, addr)
 		cancel()

@@ -187,7 +187,8 @@ func (t *Tracker) Explain() string {
 	case t.Stopped():
 		return "it has stopped applying changes; read its log"
 	case t.Leaderless() > 0:
-		return "it has no leader; check the other nodes, and the network between their cluster ports"
+		return "it has no leader; check the other nodes, and the network between their cluster ports. " +
+			"If they have moved, list their new addresses in cluster.join"
 	case t.Served().Before(t.Applied()):
 		return "it has not turned its newest changes into answers; read its other alarms and its log, and check its CPU"
 	case pending:

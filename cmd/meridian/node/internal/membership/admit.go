@@ -4,11 +4,13 @@ import (
 	"context"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -70,6 +72,10 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, former peer.Cre
 		return peer.JoinReply{}, apierr.Errorf(apierr.Invalid, "%v", err)
 	}
 
+	if find.IsLeftBehind(s, r.NodeID) {
+		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "the cluster was recovered without %s, which must join it with a new id", r.NodeID).WithCode(message.LeftBehind)
+	}
+
 	actor := "node/" + m.Config.Node
 	next := atLevel(policy.Member{
 		ID: r.NodeID, Node: r.NodeLabel, Region: r.Region, Cluster: r.ClusterAddr, API: r.APIAddr, DNS: r.DNS, Feature: r.Feature, Agent: r.Agent, Budget: r.Budget,
@@ -95,6 +101,14 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, former peer.Cre
 	}
 	if was, ok := s.Members.Get(r.NodeID); ok && (was.Agent != r.Agent || was.Node != r.NodeLabel || m.mayBeRunning(was.ID)) {
 		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "another member has the id %s; start with an empty data directory", r.NodeID)
+	}
+
+	if r.CheckMemory > 0 && !r.Agent { // before anything is changed
+		joiner := next
+		joiner.Memory = r.CheckMemory
+		if err := m.CheckMemory(joiner); err != nil {
+			return peer.JoinReply{}, err
+		}
 	}
 
 	for id, member := range s.Members.All {

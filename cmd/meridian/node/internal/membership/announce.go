@@ -77,8 +77,13 @@ func (m *Manager) announce(ctx context.Context) error {
 		return err
 	}
 
-	for _, member := range m.OtherVoters() {
-		if _, err = m.Port.Call(ctx, member.Cluster, "announce", body); err == nil {
+	addrs := m.discovery.lastAnswered() // a silent address could use up all the time
+	if len(addrs) == 0 {
+		addrs = m.Trust.NodeAddrs()
+	}
+
+	for _, addr := range addrs {
+		if _, err = m.Port.Call(ctx, addr, "announce", body); err == nil {
 			return nil
 		}
 	}

@@ -342,28 +342,17 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 	}
 }
 
-// peerAddrs returns the cluster addresses of the other voters. A node without a state uses Raft's configuration and
-// cluster.join.
-func (m *Manager) peerAddrs() (list []string) {
-	for _, member := range m.OtherVoters() {
-		list = append(list, member.Cluster)
-	}
-
-	if m.State().Index > 0 {
-		return list
-	}
-
-	list = append(list, m.Config.Cluster.Join...)
-	if store := m.store.Load(); store != nil {
-		for _, server := range store.Status().Servers {
-			if server.Voter {
-				list = append(list, server.Addr)
-			}
-		}
+// peerAddrs returns the cluster addresses of the other voters. A node that has a state leaves out cluster.join, because
+// it would wait for the nodes there that are long gone.
+func (m *Manager) peerAddrs() []string {
+	list := slices.Concat(m.VoterAddrs(), m.Trust.RosterAddrs())
+	if m.State().Index == 0 {
+		list = append(list, m.Config.Cluster.Join...)
+		list = slices.DeleteFunc(list, func(addr string) bool { return addr == m.Config.Cluster.Advertise })
 	}
 
 	slices.Sort(list)
-	return slices.DeleteFunc(slices.Compact(list), func(addr string) bool { return addr == m.Config.Cluster.Advertise })
+	return slices.Compact(list)
 }
 
 // fetchProgress asks the node at addr for its progress.

@@ -125,15 +125,10 @@ func CheckAgentCopy(ctx context.Context, port *peer.Port, addrs []string, instan
 
 // checkCopy returns an error if another process runs as this member at its recorded address.
 func (m *Manager) checkCopy(ctx context.Context) error {
-	addrs := slices.Clone(m.Config.Cluster.Join)
-	for _, other := range m.OtherVoters() {
-		addrs = append(addrs, other.Cluster)
-	}
-
 	own := make(chan holder, 1)
 	go func() { own <- m.findHolder(ctx, m.ID.Get()) }()
 
-	found := askForHolders(ctx, m.Port, addrs)
+	found := askForHolders(ctx, m.Port, m.Trust.NodeAddrs())
 	return refuseCopy(append(found, <-own), m.Instance, m.Config.DataDir)
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -35,6 +36,11 @@ var ErrNotCalled = errors.New("the other nodes cannot connect to this one")
 type Enrollment struct {
 	Config  nodeconfig.Config // the node's, but with the directory in which the data is prepared
 	Members []policy.Member   // of the cluster, including this node; set by Join
+
+	// Memory is the number of bytes that the node may use, or 0. If that would leave the configuration little or no room,
+	// Join first calls TooSmall with the figures, and goes on only if that returns nil.
+	Memory   int64
+	TooSmall func(figures string) error
 
 	dir  *datadir.Dir
 	lock *os.File
@@ -121,17 +127,7 @@ func (e *Enrollment) Join(ctx context.Context, addr, token string, retrying func
 		return 0, err
 	}
 
-	var reply peer.JoinReply
-	var first sync.Once
-	began := time.Now()
-	err = RetryJoin(ctx, []string{addr}, func(addr string) (final bool, err error) {
-		reply, err = peer.Join(ctx, addr, token, joinRequest(e.Config, id, csr))
-		final = err == nil || apierr.KindOf(err) == apierr.Invalid || time.Since(began) > enrollTimeout
-		if !final {
-			first.Do(func() { retrying(err) })
-		}
-		return final, err
-	})
+	reply, err := e.request(ctx, addr, token, joinRequest(e.Config, id, csr), retrying)
 	if err != nil {
 		return 0, err
 	}
@@ -168,6 +164,42 @@ func (e *Enrollment) Join(ctx context.Context, addr, token string, retrying func
 		raftstore.CreateLog(dir.Path(datadir.RaftDir)), // or the node would think that it has lost its votes
 		dir.Write(datadir.ServerIDFile, []byte(id)),
 	)
+}
+
+// request asks for admission until it is granted or finally refused, or for enrollTimeout.
+func (e *Enrollment) request(ctx context.Context, addr, token string, r peer.JoinRequest, retrying func(error)) (reply peer.JoinReply, err error) {
+	var first sync.Once
+	try := func() error {
+		began := time.Now()
+		return RetryJoin(ctx, func() []string { return []string{addr} }, func(addr string) (final bool, err error) {
+			reply, err = peer.Join(ctx, addr, token, r)
+			final = err == nil || lacksMemory(err) || apierr.KindOf(err) == apierr.Invalid || time.Since(began) > enrollTimeout
+			if !final {
+				first.Do(func() { retrying(err) })
+			}
+			return final, err
+		})
+	}
+
+	if e.TooSmall != nil {
+		r.CheckMemory = e.Memory
+	}
+	if err = try(); r.CheckMemory == 0 || !lacksMemory(err) {
+		return reply, err
+	}
+	if err := e.TooSmall(err.Error()); err != nil {
+		return reply, err
+	}
+
+	r.CheckMemory = 0
+	err = try()
+	return reply, err
+}
+
+// lacksMemory reports whether a join was refused because of peer.JoinRequest.CheckMemory.
+func lacksMemory(err error) bool {
+	refusal, ok := errors.AsType[*apierr.Error](err)
+	return ok && refusal.GetCode() == message.NoMemory
 }
 
 // callCancelJoin is the call by which a node takes back its admission. It would otherwise count as a lost vantage.

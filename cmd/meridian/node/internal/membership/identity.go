@@ -19,6 +19,10 @@ import (
 func (m *Manager) obtainIdentity(ctx context.Context) (bootstrap *change.Change, joined bool, err error) {
 	id := m.Dir.ReadID(datadir.ServerIDFile)
 	votes := raftstore.HasRaftState(m.Dir.Path(datadir.RaftDir))
+
+	m.joining.Store(!votes && m.Token != "") // the old ID's removal is then no reason to give up
+	defer m.joining.Store(false)
+
 	identity, damage := m.loadIdentity(id)
 	if identity != nil {
 		m.useIdentity(identity) // without a Raft log, only until there is a new one, so that its reports count
@@ -160,7 +164,7 @@ func (m *Manager) reportLostIdentity(identity *peer.Identity, votes bool, damage
 	}
 
 	switch {
-	case len(m.OtherVoters())+len(m.Config.Cluster.Join) == 0:
+	case !m.knowsOthers():
 		text += "; it knows no other node of its cluster; " + recoverAdvice
 	case identity != nil:
 		text += "; it will use its certificate to rejoin with a new id once it reaches another node"
@@ -178,7 +182,7 @@ func (m *Manager) handleLostLog(why error) {
 		m.saveFromMemory()
 	}
 
-	if len(m.OtherVoters())+len(m.Config.Cluster.Join) > 0 { // its list of members may be lost too
+	if m.knowsOthers() {
 		m.Rejoin(why.Error())
 		return
 	}

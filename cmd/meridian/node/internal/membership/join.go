@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -18,27 +19,21 @@ import (
 // joinCluster asks the cluster's nodes in turn to admit this one, until one does. If id is empty, it joins under a new
 // ID.
 func (m *Manager) joinCluster(ctx context.Context, id string) error {
-	addrs := append([]string(nil), m.Config.Cluster.Join...)
-	for _, member := range m.OtherVoters() {
-		addrs = append(addrs, member.Cluster)
-	}
-
-	if first := m.recoveredPeer.Load(); first != nil { // the other addresses may belong to the old cluster
-		addrs = append([]string{*first}, addrs...)
-	}
-
 	known, proof := m.State().Index > 0, m.Token != "" || m.Port.Identity() != nil
 	switch {
-	case len(addrs) == 0 && !known:
+	case !m.knowsOthers() && !known:
 		return apierr.Errorf(apierr.Invalid, "this node is not in a cluster: to join one, or to return to it after losing the data, run meridian join or set cluster.join; to create a new one, run meridian init or set cluster.bootstrap: true")
 	case !proof && !known:
 		if p := m.problemText.Load(); p != nil { // it was a member before
 			return apierr.Errorf(apierr.Invalid, "%s", *p)
 		}
-		return apierr.Errorf(apierr.Invalid, "joining %s needs the cluster's token in MERIDIAN_TOKEN; create one on any node with sudo meridian token create join --role node --expires-in 1h. Or run meridian join", strings.Join(addrs, ", "))
-	case len(addrs) == 0 || !proof:
-		<-ctx.Done() // keep serving the journal; the remedy has been logged
-		return ctx.Err()
+		return apierr.Errorf(apierr.Invalid, "joining %s needs the cluster's token in MERIDIAN_TOKEN; create one on any node with sudo meridian token create join --role node --expires-in 1h. Or run meridian join", strings.Join(m.joinAddrs(), ", "))
+	}
+
+	for !proof || !m.knowsOthers() { // keep serving the journal; the remedy has been logged
+		if !timing.Sleep(ctx, discoveryInterval) {
+			return ctx.Err()
+		}
 	}
 
 	if id == "" {
@@ -52,7 +47,7 @@ func (m *Manager) joinCluster(ctx context.Context, id string) error {
 	defer m.joining.Store(false)
 
 	began := time.Now()
-	return RetryJoin(ctx, addrs, func(addr string) (final bool, err error) {
+	return RetryJoin(ctx, m.joinAddrs, func(addr string) (final bool, err error) {
 		if err = m.joinAt(ctx, addr, id); err == nil {
 			m.problemText.Store(nil)
 			return true, nil
@@ -70,11 +65,20 @@ func (m *Manager) joinCluster(ctx context.Context, id string) error {
 	})
 }
 
+// joinAddrs returns the addresses at which to ask for admission, in order.
+func (m *Manager) joinAddrs() []string {
+	addrs := m.Trust.NodeAddrs()
+	if first := m.recoveredPeer.Load(); first != nil { // the other addresses may belong to the old cluster
+		addrs = append([]string{*first}, addrs...)
+	}
+	return addrs
+}
+
 // RetryJoin calls try for each address in turn, with backoff between rounds, until try reports a final result or ctx is
 // done.
-func RetryJoin(ctx context.Context, addrs []string, try func(addr string) (final bool, err error)) error {
+func RetryJoin(ctx context.Context, addrs func() []string, try func(addr string) (final bool, err error)) error {
 	for wait := 250 * time.Millisecond; ; wait = min(2*wait, 5*time.Second) {
-		for _, addr := range addrs {
+		for _, addr := range addrs() {
 			if final, err := try(addr); final {
 				return err
 			}

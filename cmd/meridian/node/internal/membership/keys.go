@@ -78,7 +78,8 @@ func (m *Manager) hasNewToken(s *policy.State) bool {
 }
 
 // HandleRefusal joins again under the same ID if the node has a new token. It is for a node that cannot authenticate with
-// any other, as when its disk has gone back to before a rekey.
+// any other, as when its disk has gone back to before a rekey. If the cluster was recovered without that ID, the node
+// takes a new one.
 func (m *Manager) HandleRefusal(ctx context.Context) {
 	m.Log.Error(refusalAdvice)
 	if m.store.Load() == nil || !m.hasNewToken(m.State()) { // without Raft, it is joining anyway
@@ -88,6 +89,10 @@ func (m *Manager) HandleRefusal(ctx context.Context) {
 	for _, addr := range m.Trust.NodeAddrs() {
 		err := m.joinAt(ctx, addr, m.ID.Get())
 		if err == nil {
+			return
+		}
+		if peer.IsLeftBehind(err, m.ID.Get()) {
+			m.CheckRemoved(err, addr)
 			return
 		}
 		m.Log.Warn("could not join again with MERIDIAN_TOKEN; retrying", "at", addr, "error", err)

@@ -84,6 +84,8 @@ type Deps struct {
 
 	// CheckStopped returns an error if a member's DNS address still answers, and is no other or joining member's.
 	CheckStopped func(ctx context.Context, m policy.Member, joining ...policy.Member) error
+	// CheckMemory returns an error if a joining node would leave the configuration little or no room.
+	CheckMemory func(joiner policy.Member) error
 	// Answers reports whether another node answers a DNS query.
 	Answers func(context.Context, policy.Member) bool
 	// AskAround lets an edge learn whether it was confirmed as stopped, in which case it withholds its answers.
@@ -342,4 +344,30 @@ func (m *Manager) OtherVoters() []policy.Member {
 		list[i].Cluster = m.AddressOf(member.ID, member.Cluster)
 	}
 	return list
+}
+
+// VoterAddrs returns the addresses of the other voters in the state and in Raft's log. The log is ahead while the state is
+// held back, as for lack of a new cluster key. A leader counts only at an address that is in the log.
+func (m *Manager) VoterAddrs() (addrs []string) {
+	for _, member := range m.OtherVoters() {
+		addrs = append(addrs, member.Cluster)
+	}
+
+	store := m.store.Load()
+	if store == nil {
+		return addrs
+	}
+
+	st := store.Status()
+	for _, server := range st.Servers {
+		if (server.Voter && server.ID != m.ID.Get()) || (server.Addr == st.LeaderAddr && st.Leader != m.ID.Get()) {
+			addrs = append(addrs, server.Addr)
+		}
+	}
+	return addrs
+}
+
+// knowsOthers reports whether this node has heard of another that could admit it.
+func (m *Manager) knowsOthers() bool {
+	return len(m.OtherVoters())+len(m.Config.Cluster.Join)+len(m.Trust.RosterAddrs()) > 0 || m.recoveredPeer.Load() != nil
 }

@@ -14,19 +14,27 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// A node keeps polling the addresses in cluster.join, for two reasons. If so many nodes move at once that no leader can
-// be elected, their new addresses cannot be committed. And a cluster that was recovered twice is two clusters, which
-// have no other contact.
+// A node keeps polling the addresses at which its cluster may be, for two reasons. If so many nodes move at once that no
+// leader can be elected, their new addresses cannot be committed. And a cluster that was recovered twice is two clusters,
+// which have no other contact. A follower polls only those in cluster.join, because the leader polls the rest.
 const (
 	discoveryInterval = time.Second // without a leader
 	pollsWithLeader   = 5           // with a leader, only one poll in this many runs
 )
 
-// peerDiscovery holds the results of polling cluster.join.
+// peerDiscovery holds the results of those polls.
 type peerDiscovery struct {
 	mu       sync.Mutex
 	moved    map[string]move // by member ID
 	diverged map[string]bool // nodes of a diverged cluster; true after two polls, as a new member is not known everywhere at once
+	answered []string        // the addresses of the other nodes that replied to the last poll
+}
+
+// lastAnswered returns the addresses of the other nodes that replied to the last poll.
+func (d *peerDiscovery) lastAnswered() []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.answered
 }
 
 // move is a member's recorded address, and the one at which it responds.
@@ -93,8 +101,7 @@ func (d *peerDiscovery) addAlarms(a *policy.Alarms) {
 	}
 }
 
-// RunDiscovery polls the cluster.join addresses until ctx is done, to find members that have moved and to detect a
-// split cluster.
+// RunDiscovery polls other nodes until ctx is done, to find members that have moved and to detect a split cluster.
 func (m *Manager) RunDiscovery(ctx context.Context) error {
 	count := 0
 	return timing.Every(ctx, discoveryInterval, func() {
@@ -112,39 +119,60 @@ func (m *Manager) RunDiscovery(ctx context.Context) error {
 			return
 		}
 
-		limit, cancel := context.WithTimeout(ctx, discoveryInterval)
-		defer cancel()
-
-		diverged := map[string]bool{}
-		var requests sync.WaitGroup
-		for _, addr := range m.Config.Cluster.Join {
-			requests.Go(func() { m.pollAddress(limit, addr, hasLeader, diverged) })
+		addrs := m.Config.Cluster.Join
+		if !hasLeader || m.Leaders.LeaderID() == m.ID.Get() {
+			addrs = m.Trust.NodeAddrs()
 		}
+		m.pollAddresses(ctx, addrs, hasLeader)
 
-		requests.Wait()
-		if !hasLeader {
+		if !hasLeader && len(m.discovery.lastAnswered()) > 0 {
+			limit, cancel := context.WithTimeout(ctx, discoveryInterval)
+			defer cancel()
 			_ = m.announce(limit) // tell them this node's address; the periodic announcement logs errors
-			return
 		}
-
-		m.discovery.mu.Lock()
-		m.discovery.diverged = diverged
-		m.discovery.mu.Unlock()
 	})
 }
 
-// pollAddress asks the node at addr for its status, and records whether it has moved or belongs to a diverged cluster.
-func (m *Manager) pollAddress(ctx context.Context, addr string, hasLeader bool, diverged map[string]bool) {
+// pollAddresses polls all addresses at once, and records the results.
+func (m *Manager) pollAddresses(ctx context.Context, addrs []string, hasLeader bool) {
+	ctx, cancel := context.WithTimeout(ctx, discoveryInterval)
+	defer cancel()
+
+	diverged := map[string]bool{}
+	answered := make([]string, len(addrs))
+	var requests sync.WaitGroup
+	for i, addr := range addrs {
+		requests.Go(func() {
+			if m.pollAddress(ctx, addr, hasLeader, diverged) {
+				answered[i] = addr
+			}
+		})
+	}
+	requests.Wait()
+
+	m.discovery.mu.Lock()
+	defer m.discovery.mu.Unlock()
+
+	m.discovery.answered = slices.DeleteFunc(answered, func(addr string) bool { return addr == "" })
+	if hasLeader {
+		m.discovery.diverged = diverged
+	}
+}
+
+// pollAddress asks the node at addr for its status, and records whether it has moved or belongs to a diverged cluster. It
+// reports whether another node has answered.
+func (m *Manager) pollAddress(ctx context.Context, addr string, hasLeader bool, diverged map[string]bool) bool {
 	var reply rpc.StatusReply
 	if err := m.Peers.Call(ctx, addr, "status", struct{}{}, &reply); err != nil {
 		m.CheckRemoved(err, addr)
-		return
+		return false
 	}
 
 	s, id := m.State(), reply.ID
 	member, known := s.Members.Get(id)
 	switch {
 	case id == "" || id == m.ID.Get():
+		return false
 	case known && !hasLeader:
 		m.discovery.noteAddress(member, addr)
 	case known && member.Cluster != addr && !m.ReportedRecently(id): // it may be unable to reach any node to announce itself
@@ -160,6 +188,7 @@ func (m *Manager) pollAddress(ctx context.Context, addr string, hasLeader bool, 
 		_, again := m.discovery.diverged[at]
 		diverged[at] = again
 	}
+	return true
 }
 
 // AddSplitAlarms raises an alarm for each node that belongs to a diverged copy of this cluster.

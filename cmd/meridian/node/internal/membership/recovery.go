@@ -20,6 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/journal"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -122,7 +123,7 @@ func (r *Recovery) readState() error {
 	return nil
 }
 
-// queryPeers asks for the status of the nodes listed in the state and in cluster.join.
+// queryPeers asks for the status of the nodes listed in the state, the saved roster and cluster.join.
 func (r *Recovery) queryPeers(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
@@ -130,7 +131,7 @@ func (r *Recovery) queryPeers(ctx context.Context) {
 	s := r.remains.State
 	old, _ := r.dir.Read(datadir.NodeIDFile)
 	r.others = nil
-	addrs := slices.Clone(r.cfg.Cluster.Join)
+	addrs := slices.Concat(r.cfg.Cluster.Join, trust.SavedAddrs(r.dir))
 	for _, m := range find.Nodes(s, string(old)) {
 		if m.Node != r.cfg.Node {
 			r.others = append(r.others, RecoveryPeer{Member: m})
@@ -234,6 +235,13 @@ func (r *Recovery) Short() error { return r.remains.Short }
 // Others returns the other nodes, sorted by label.
 func (r *Recovery) Others() []RecoveryPeer { return r.others }
 
+// NeedsToken reports whether the recovered cluster would refuse the key of the node with an ID, because it missed a rekey.
+func (r *Recovery) NeedsToken(id string) bool {
+	c := r.remains.State.Cluster
+	key, recorded := c.MemberKeys[id]
+	return recorded && key.Generation < c.Generation()
+}
+
 // Close releases the data directory and cluster port, so that the node can start.
 func (r *Recovery) Close() {
 	r.stop()
@@ -270,6 +278,9 @@ func (r *Recovery) Run() error {
 			return err
 		}
 		if err := raftstore.BootstrapFromState(staging.Path(datadir.RaftDir), r.id, member.Cluster, next, r.log); err != nil {
+			return err
+		}
+		if err := raftstore.CopyClock(r.dir.Path(datadir.RaftDir), staging.Path(datadir.RaftDir)); err != nil {
 			return err
 		}
 		if err := journal.Write(staging.Path(datadir.JournalDir), next, r.log); err != nil {

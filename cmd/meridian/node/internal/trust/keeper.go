@@ -29,6 +29,8 @@ type Node struct {
 	State    func() *policy.State
 	UpToDate func() bool     // reports whether its state follows a leader
 	Progress func() Progress // names the cluster keys that it has saved and that it seals with
+
+	Failed func(err error, addr string) // receives the errors of calls, which may say that the node was removed
 }
 
 // Keeper holds the newest roster that a member knows, and does what that asks of the member's own key and certificate.
@@ -36,7 +38,8 @@ type Keeper struct {
 	Dir     *datadir.Dir
 	Log     *slog.Logger
 	Port    *peer.Port
-	Addrs   func() []string       // returns addresses to ask besides those in the roster
+	Join    []string              // the addresses in cluster.join
+	Known   func() []string       // returns the addresses in the member's state, log or assignment
 	Node    *Node                 // nil for an agent
 	Removed func() bool           // reports whether the member has left for good
 	Refused func(context.Context) // called repeatedly while IsRefused holds

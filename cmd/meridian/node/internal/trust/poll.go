@@ -34,13 +34,14 @@ type poller struct {
 // reply is one node's response to CallRoster.
 type reply struct {
 	addr   string
+	edge   bool
 	roster *Roster
 	err    error
 }
 
 // HandleRoster serves [CallRoster]. It sends only the version if the caller has the same content.
 func (k *Keeper) HandleRoster(_ context.Context, from string, body []byte) ([]byte, error) {
-	if from == k.Port.Identity().NodeID { // cluster.join may list this node too
+	if from == k.Port.Identity().NodeID || k.Removed() { // cluster.join may list this node too
 		return json.Marshal(nil)
 	}
 
@@ -75,6 +76,9 @@ func (k *Keeper) findSource(ctx context.Context) string {
 	var newest Version
 	for _, r := range replies {
 		if r.err != nil {
+			if k.Node != nil {
+				k.Node.Failed(r.err, r.addr)
+			}
 			continue
 		}
 		if r.roster.Members != nil {
@@ -93,7 +97,11 @@ func (k *Keeper) findSource(ctx context.Context) string {
 
 // countRefusals updates the result of IsRefused, and returns true once every warnAfter while that holds.
 func (p *poller) countRefusals(replies []reply) bool {
-	answered := slices.ContainsFunc(replies, func(r reply) bool { return !errors.As(r.err, new(*peer.CallError)) })
+	// Edges that are shut out together still accept each other, so they count only if no voter refuses.
+	byVoter := slices.ContainsFunc(replies, func(r reply) bool { return !r.edge && peer.IsUntrusted(r.err) })
+	answered := slices.ContainsFunc(replies, func(r reply) bool {
+		return !errors.As(r.err, new(*peer.CallError)) && !(r.edge && byVoter)
+	})
 	refused := slices.ContainsFunc(replies, func(r reply) bool { return peer.IsUntrusted(r.err) })
 
 	switch {
@@ -128,6 +136,7 @@ func (k *Keeper) askNodes(ctx context.Context) []reply {
 		calls.Go(func() {
 			r := &replies[i]
 			r.addr = addr
+			r.edge = k.isEdge(addr)
 			r.err = rpc.CallJSON(ctx, k.Port, addr, CallRoster, digest, &r.roster)
 			if r.roster != nil {
 				time.AfterFunc(lateReplies, cancel)
@@ -137,19 +146,4 @@ func (k *Keeper) askNodes(ctx context.Context) []reply {
 
 	calls.Wait()
 	return slices.DeleteFunc(replies, func(r reply) bool { return r.err == nil && r.roster == nil })
-}
-
-// NodeAddrs returns the cluster addresses at which other nodes may be.
-func (k *Keeper) NodeAddrs() []string {
-	addrs := slices.Clone(k.Addrs())
-	if r, own := k.Roster(), k.Port.Identity(); r != nil && own != nil {
-		for id, e := range r.Members {
-			if e.Address != "" && id != own.NodeID {
-				addrs = append(addrs, e.Address)
-			}
-		}
-	}
-
-	slices.Sort(addrs)
-	return slices.Compact(addrs)
 }
