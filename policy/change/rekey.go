@@ -39,7 +39,16 @@ func (b StartRekey) apply(tx *txn) error {
 	tx.Cluster.Rekey = &policy.Rekey{
 		Generation: tx.Cluster.Generation() + 1, Step: policy.RekeyMembers, StartedBy: tx.change.Actor, StartedAt: tx.Clock,
 	}
-	return b.Token.apply(tx)
+	if err := b.Token.apply(tx); err != nil {
+		return err
+	}
+
+	if tx.Feature >= feature.RekeyTokens { // like the first token, it belongs to the cluster and outlasts any person
+		t, _ := tx.Tokens.Get(b.Token.ID)
+		t.CreatedBy, t.Origin, t.Person = "", "", ""
+		tx.Tokens.Set(t.ID, t)
+	}
+	return nil
 }
 
 // check returns an error if the rekey cannot start in s.

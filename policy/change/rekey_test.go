@@ -90,3 +90,23 @@ func TestRecoveryKeepsNoKeyThatARekeyMissed(t *testing.T) {
 	mustList(t, "keys", slices.Sorted(maps.Keys(cl.s.Cluster.MemberKeys)), "m3", "m4")
 	mustEqual(t, "members that must still replace their key", len(cl.s.RekeyPending()), 1)
 }
+
+func TestTokenOfARekeyBelongsToNobody(t *testing.T) {
+	for level, want := range map[int]int{feature.RekeyTokens - 1: 3, feature.RekeyTokens: 1} {
+		cl := keyedCluster(t).withLevel(level)
+		cl.s.Tokens.Set("own", policy.Token{ID: "own", Name: "own", Role: policy.RoleAdmin, Origin: "user/anna"})
+
+		start := StartRekey{Members: []string{"m1", "m2"}, Token: adminToken("new", "bootstrap")}
+		start.Token.CreatedBy = "own"
+		cl.accept(start)
+
+		later := adminToken("later", "later")
+		later.CreatedBy = "new"
+		cl.accept(later)
+
+		held, err := HoldingsOf(cl.s, "user/anna", cl.s.Clock)
+		if err != nil || len(held.Tokens) != want {
+			t.Errorf("at level %d, anna holds %v (error %v), want %d tokens", level, held.Tokens, err, want)
+		}
+	}
+}

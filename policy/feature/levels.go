@@ -142,6 +142,8 @@ const (
 	// Level 20 has a name for each of its subjects.
 	Machines  = 20 // a drain of a registered server holds for its machine, and not for the next one with its address
 	JobTokens = 20 // the audit log counts short-lived tokens as one writer, and the state remembers the names of former tokens
+
+	RekeyTokens = 20 // the admin token of a rekey belongs to no person
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
