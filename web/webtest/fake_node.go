@@ -361,6 +361,9 @@ func (n *Node) Cluster(context.Context) policy.ClusterStatus {
 			st.Published = policy.Position{Epoch: s.Epoch, Index: s.Index}
 			st.Hash = fmt.Sprintf("%016x", s.Hash())
 			st.Version = "v0.7.0"
+			if m.Feature == feature.Latest-1 { // see SetOlderVersion
+				st.Version = "v0.6.0"
+			}
 			st.Certificate = &policy.NodeCertificate{Expires: time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC)}
 			if m.Node != "ns1" {
 				st.Clock = &policy.ClockDifference{Difference: units.Duration(-1200 * time.Microsecond), Uncertainty: units.Duration(400 * time.Microsecond)}

@@ -39,6 +39,7 @@ type failoverTransport struct {
 
 	warnings io.Writer // for the warning that a node is behind; may be nil
 	warned   atomic.Bool
+	searched atomic.Int64 // when no node was found to be up to date, in Unix nanoseconds
 
 	once    sync.Once
 	clients []*http.Client // one per address
@@ -66,8 +67,9 @@ func (c *Connection) SetTimeout(timeout time.Duration) { c.transport.headerTimeo
 func (c *Connection) DisableFailover() { c.transport.bases = c.transport.bases[:1] }
 
 // PreferNext makes the next request start with the address after the one that served the last.
-func (c *Connection) PreferNext() {
-	f := c.transport
+func (c *Connection) PreferNext() { c.transport.preferNext() }
+
+func (f *failoverTransport) preferNext() {
 	f.served.Store(false)
 	f.last.Store((f.last.Load() + 1) % int32(len(f.bases)))
 }
@@ -93,6 +95,63 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 
 	return f.sendWithRetries(req)
 }
+
+// searchPause is how long reads stay with a node that is behind, once no other has been found to be up to date. Looking
+// for one can take about as long if the others are dead.
+const searchPause = 30 * time.Second
+
+// sendToCurrent is like sendToAny, but prefers a node that is up to date for a read.
+func (f *failoverTransport) sendToCurrent(req *http.Request, result *attemptResult) (*http.Response, error) {
+	res, err := f.sendToAny(req, result)
+	if err != nil || !isBehind(res) {
+		return res, err
+	}
+
+	at := f.last.Load()
+	deadline, limited := req.Context().Deadline()
+	hurried := limited && time.Until(deadline) < searchPause
+	if req.Method == http.MethodGet && !hurried && time.Since(time.Unix(0, f.searched.Load())) > searchPause {
+		if current := f.searchCurrent(req, at); current != nil {
+			res.Body.Close()
+			return current, nil
+		}
+
+		f.searched.Store(time.Now().UnixNano())
+		f.last.Store(at)
+		f.served.Store(true)
+	}
+
+	f.warnIfBehind(f.bases[at], res)
+	return res, nil
+}
+
+// searchCurrent sends a read to the addresses after the one at index behind, and returns the response of the first node
+// that is up to date, or nil.
+func (f *failoverTransport) searchCurrent(req *http.Request, behind int32) *http.Response {
+	for range len(f.bases) - 1 {
+		f.preferNext()
+		if f.last.Load() == behind {
+			break
+		}
+
+		res, err := f.sendToAny(req, new(attemptResult))
+		if err != nil {
+			break
+		}
+		if !isBehind(res) && (res.StatusCode < http.StatusBadRequest || res.StatusCode == http.StatusNotFound) {
+			return res
+		}
+
+		res.Body.Close()
+		if f.last.Load() == behind {
+			break
+		}
+	}
+	return nil
+}
+
+// isBehind reports whether a response comes from a node that is behind the cluster.
+func isBehind(res *http.Response) bool { return res.Header.Get("X-Behind") != "" }
 
 // sendToAny sends a request to each address in turn, until one serves it. It notes in result how the others failed. A
 // node that seems frozen may only be busy or far away. It gets the request after all if no other node responds, or if it
@@ -151,7 +210,6 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 		if !proxyFailed && (!unavailable || isLast) {
 			f.last.Store(int32(at))
 			f.served.Store(true)
-			f.warnIfBehind(base, res)
 			return res, nil
 		}
 

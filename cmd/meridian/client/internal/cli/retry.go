@@ -85,7 +85,7 @@ func (f *failoverTransport) sendWithRetries(req *http.Request) (*http.Response, 
 
 	for attempt := 1; ; attempt++ {
 		var result attemptResult
-		res, err := f.sendToAny(req, &result)
+		res, err := f.sendToCurrent(req, &result)
 		if f.notices == nil || (err == nil && isFinal(res)) {
 			return res, err
 		}

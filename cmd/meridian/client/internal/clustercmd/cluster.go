@@ -138,6 +138,10 @@ A removed node's disk still holds the cluster's keys. Wipe it, or run meridian c
 				return err
 			}
 
+			if args[0] == status.Node || args[0] == status.Id { // a node cannot remove itself
+				conn.PreferNext()
+			}
+
 			if impact := memberRemovalImpact(status, args[0]); impact != "" { // for an unknown member, the API's error is better
 				if evict {
 					impact += ". " + evictionCaveat
@@ -249,7 +253,7 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus, allEdges bool) {
 	}
 
 	if f := s.Feature; f != nil {
-		fmt.Fprintln(w, featureLevelText(*f))
+		fmt.Fprintln(w, featureLevelText(*f, s))
 	}
 
 	listed := membersToList(s, allEdges)

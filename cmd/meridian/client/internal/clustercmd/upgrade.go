@@ -107,11 +107,22 @@ func removalAdvice(s api.ClusterStatus) (text string) {
 }
 
 // featureLevelText describes the active feature level, and what the next level is waiting for.
-func featureLevelText(f api.FeatureStatus) string {
+func featureLevelText(f api.FeatureStatus, s api.ClusterStatus) string {
+	versions := map[string]string{}
+	for _, m := range s.Members {
+		versions[m.Node] = m.Version
+	}
+
+	// A member takes a few seconds to record its new version.
+	upgraded := func(node string) bool { return versions[node] != "" && versions[node] == versions[s.Node] }
+	old := slices.DeleteFunc(slices.Clone(f.Behind), upgraded)
+
 	text := fmt.Sprintf("feature level %d", f.Level)
 	switch {
+	case len(old) > 0:
+		text += "; to reach the next level, upgrade: " + cli.ShortList(old)
 	case len(f.Behind) > 0:
-		text += "; to reach the next level, upgrade: " + cli.ShortList(f.Behind)
+		text += "; the upgrade of " + cli.ShortList(f.Behind) + " is not recorded yet"
 	case f.Able > f.Level && f.RaisedIn != "":
 		text += fmt.Sprintf("; all members support level %d, which activates in %s (or run meridian cluster upgrade)", f.Able, cli.RoundDuration(f.RaisedIn))
 	case f.Able > f.Level:
