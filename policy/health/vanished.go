@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // Vanished returns the names of the endpoints of a pool whose time counts toward their removeAfter. They are down while
@@ -24,7 +25,7 @@ func Vanished(s *policy.State, pool *policy.Pool) map[string]bool {
 	}
 
 	for _, c := range s.Controls.Refs {
-		if !c.Active() || (!c.Removes() && c.Action != policy.ForceUp) {
+		if !c.Active() || (!c.Removes() && c.Action != policy.ForceUp) || drainsGroup(s, c) {
 			continue
 		}
 
@@ -38,6 +39,12 @@ func Vanished(s *policy.State, pool *policy.Pool) map[string]bool {
 		}
 	}
 	return down
+}
+
+// drainsGroup reports whether a control takes the clients from a whole pool, place, label or service. That says nothing
+// about any one server, so from feature.Machines it explains no failure.
+func drainsGroup(s *policy.State, c *policy.Control) bool {
+	return s.Feature >= feature.Machines && (c.Action == policy.Drain || c.Action == policy.Share) && !c.TargetsServer()
 }
 
 // usesPool reports whether a service steers to a pool.
