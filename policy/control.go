@@ -102,6 +102,9 @@ type Control struct {
 	Fleet string `json:"fleet,omitempty"`
 	// Reboot is set on the drain with which a sidecar takes its server out for a reboot. It needs feature.Reboots.
 	Reboot bool `json:"reboot,omitempty"`
+	// Binding is set on an operator's control on a single registered server. It is never modified, only replaced, and
+	// needs feature.Machines.
+	Binding *MachineBinding `json:"binding,omitempty"`
 }
 
 // A DeletedServer is a server that was deleted while it was drained.
@@ -109,6 +112,8 @@ type DeletedServer struct {
 	Host   string `json:"host"`   // its address or hostname
 	Target string `json:"target"` // the drain's target that covered it
 	At     int64  `json:"at"`     // state clock
+	// Gone is set if it was a registered server that is gone. It needs feature.Machines.
+	Gone *GoneServer `json:"gone,omitempty"`
 }
 
 // GivesWay reports whether the control lets its working endpoints serve clients for whom nothing else works.

@@ -15,8 +15,9 @@ const (
 	maxRemoveAfter = units.Duration(30 * 24 * time.Hour)
 )
 
-// An EmptiedDrain is a drain whose last endpoint was deleted by the drain's creator or by removeAfter. The leader ends
-// it once its TTL window has closed. The record outlives the control, so that lifting the drain still succeeds.
+// An EmptiedDrain is a drain whose last endpoint was deleted by the drain's creator or by removeAfter, or a
+// control whose machine has left. The leader ends it once its TTL window has closed, and any such machine is long gone. The
+// record outlives the control, so that lifting the drain still succeeds.
 type EmptiedDrain struct {
 	Target    string   `json:"target"`
 	Index     uint64   `json:"index"`     // log index of the deletion
@@ -25,6 +26,9 @@ type EmptiedDrain struct {
 	// somebody has lifted it, and below feature.Renames.
 	Ended *Control `json:"ended,omitempty"`
 }
+
+// AwaitsMachine reports whether the control has ended, and returns if its machine does.
+func (d *EmptiedDrain) AwaitsMachine() bool { return d.Ended != nil && d.Ended.Binding != nil }
 
 // TargetsServer reports whether the control's target is one endpoint or address.
 func (c *Control) TargetsServer() bool {

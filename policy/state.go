@@ -141,6 +141,8 @@ type State struct {
 	Registrants   *cowtree.Tree[string]       // by endpoint ID: the actor who registered an endpoint with removeAfter
 	EmptiedDrains *cowtree.Tree[EmptiedDrain] // by control ID
 
+	Registrations *cowtree.Tree[Registration] // by endpoint ID; empty below feature.Machines
+
 	EntryPoints *cowtree.Tree[EntryPoint] // by HostEntry or ZoneEntry and the name; empty below feature.Bypasses
 
 	// Unpruned holds the IDs of the receivers and safety rules that a command has made and no file has written. An ID

@@ -88,6 +88,7 @@ var Tables = func() (list []Table) {
 		table[EntryPoint]{'>', 75, func(s *State) **cowtree.Tree[EntryPoint] { return &s.EntryPoints }},
 		table[bool]{'<', 76, func(s *State) **cowtree.Tree[bool] { return &s.Unpruned }},
 		table[FormerToken]{'$', 77, func(s *State) **cowtree.Tree[FormerToken] { return &s.FormerTokens }},
+		table[Registration]{'~', 78, func(s *State) **cowtree.Tree[Registration] { return &s.Registrations }},
 	)
 }()
 

@@ -195,15 +195,24 @@ func (s *server) ListTargets(c *gin.Context) {
 	s.writeJSON(c, http.StatusOK, api.TargetList{Items: append([]string{}, state.Config().Targets()...)})
 }
 
-// ListEndedDrains responds with the drains that ended after their last endpoint was deleted.
+// ListEndedDrains responds with the drains that ended after their last endpoint was deleted. Those that await their
+// machines come first, newest first, because clients lift the first with a target, and many may have had it.
 func (s *server) ListEndedDrains(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := api.EndedDrainList{Items: []api.EndedDrain{}}
 	for id, d := range state.EmptiedDrains.Refs {
 		if !state.Controls.Has(id) {
-			list.Items = append(list.Items, api.EndedDrain{Id: id, Target: d.Target})
+			list.Items = append(list.Items, api.EndedDrain{Id: id, Target: d.Target, AwaitsMachine: d.AwaitsMachine()})
 		}
 	}
+
+	rank := func(d api.EndedDrain) uint64 {
+		if !d.AwaitsMachine {
+			return 0
+		}
+		return state.EmptiedDrains.Ref(d.Id).Index
+	}
+	slices.SortStableFunc(list.Items, func(a, b api.EndedDrain) int { return cmp.Compare(rank(b), rank(a)) })
 
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, list)

@@ -6,13 +6,16 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"regexp"
 	"slices"
+	"time"
 
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -21,6 +24,9 @@ import (
 
 // maxFleetAddresses limits the addresses of a server that registers itself.
 const maxFleetAddresses = 8
+
+// machineIdentity matches the identity of a machine, or the lack of one.
+var machineIdentity = regexp.MustCompile(`^[\w.:-]{0,128}$`)
 
 // RegisterServer adds a server to the caller's fleet, and lifts the fleet's drain of it.
 func (s *server) RegisterServer(c *gin.Context) {
@@ -36,13 +42,16 @@ func (s *server) RegisterServer(c *gin.Context) {
 	}
 
 	body := change.PutEndpoint{Pool: in.Pool, Endpoint: e}
+	if s.cfg.Node.State().Feature >= feature.Machines {
+		body.Machine = in.Machine
+	}
 	if in.DryRun {
 		s.previewRegistration(c, body)
 		return
 	}
 
 	fleet, id := callerOf(c).scopes.Fleet(), policy.EndpointID(in.Pool, in.Name)
-	changed := !isRegistered(s.cfg.Node.State(), fleet, in.Pool, &e)
+	changed := !isRegistered(s.cfg.Node.State(), fleet, body, s.stateTime())
 	if changed {
 		if _, ok := s.proposeForFleet(c, body, "the server has started"); !ok {
 			return
@@ -104,6 +113,10 @@ func fleetEndpoint(in api.FleetServer) (e policy.Endpoint, _ error) {
 		in.Addresses = nil
 	}
 
+	if !machineIdentity.MatchString(in.Machine) {
+		p.Add("/machine", "an identity has at most 128 letters, digits and characters of . _ : -")
+	}
+
 	e.Name = in.Name
 	for i, text := range in.Addresses {
 		a, err := netip.ParseAddr(text)
@@ -119,10 +132,16 @@ func fleetEndpoint(in api.FleetServer) (e policy.Endpoint, _ error) {
 	return e, p.Err("the server is not valid")
 }
 
-// isRegistered reports whether a pool has an endpoint of a fleet with the name and addresses of e.
-func isRegistered(state *policy.State, fleet, pool string, e *policy.Endpoint) bool {
-	for _, stored := range state.EndpointsNamed(policy.EndpointID(pool, e.Name)) {
-		return policy.OwnerName(stored.Owner) == policy.FleetOwner(fleet) && slices.Equal(stored.Addrs(), e.Addrs())
+// isRegistered reports whether a fleet's registration would change nothing. now is by the cluster's clock.
+func isRegistered(state *policy.State, fleet string, b change.PutEndpoint, now time.Time) bool {
+	id := policy.EndpointID(b.Pool, b.Endpoint.Name)
+	if r, _ := state.Registrations.Get(id); r.Machine != b.Machine {
+		return false
+	}
+
+	for pool, stored := range state.EndpointsNamed(id) {
+		returns := state.Feature >= feature.Machines && state.ServerIsGone(pool, stored, now.UnixNano())
+		return !returns && policy.OwnerName(stored.Owner) == policy.FleetOwner(fleet) && slices.Equal(stored.Addrs(), b.Endpoint.Addrs())
 	}
 	return false
 }

@@ -122,5 +122,5 @@ func (r *changesReader) putEndpoint(at string, in *endpointPut) change.Body {
 			r.problems.Append(m)
 		}
 	}
-	return change.PutEndpoint(*in)
+	return change.PutEndpoint{Pool: in.Pool, Endpoint: in.Endpoint, ReplaceRecords: in.ReplaceRecords}
 }

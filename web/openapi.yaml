@@ -2245,7 +2245,8 @@ paths:
       summary: List the drains that ended with their endpoints
       description: |
         A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
-        The last 1,000 such drains are remembered, and lifting one of them still succeeds.
+        An operator's drain of a registered server ends once that has been gone for its `removeAfter`, but returns if the machine does.
+        The last 1,000 drains of each kind are remembered, and lifting one of them still succeeds.
       responses:
         '200':
           description: The drains.
@@ -2489,7 +2490,8 @@ paths:
       summary: Add a server to a pool, as a member of the token's fleet
       description: |
         A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-        Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+        Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+        A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
         It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
       requestBody:
         required: true
@@ -5466,7 +5468,7 @@ components:
           $ref: '#/components/schemas/Duration'
           description: |-
             Delete the endpoint once it has been down for this long, from 1s to 720h.
-            Time counts only while its probes fail, another endpoint of the pool is up, and nobody but the token that registered it drains or forces it.
+            Time counts only while its probes fail, another endpoint of the pool is up, nobody forces it, and nobody but the token that registered it has drained this very server.
             The count restarts when it recovers or a leader is elected.
             The removal needs no approval, but obeys safety rules.
             You cannot use this with a database or `exclusive` monitor, where a server that is down may be the next primary.
@@ -7506,6 +7508,11 @@ components:
         pool: {type: string, description: The pool.}
         name: {type: string, description: The endpoint's name in it.}
         addresses: {type: array, items: {type: string}, description: Its IP addresses. Only a registration uses them.}
+        machine:
+          type: string
+          description: |-
+            An identity of the machine that survives its reboots and differs between copies of an image, such as the ID of a cloud instance. It has at most 128 letters, digits and characters of `._:-`.
+            It decides whether an operator's drain of an earlier server applies to this one. Only a registration uses it, from feature level 20.
         dryRun: {type: boolean, description: 'Check the change, but do not make it. Only a registration accepts this.'}
       examples: [{"pool": "web-us-east", "name": "i-0abc123", "addresses": ["192.0.2.20"]}]
     FleetResult:
@@ -7862,6 +7869,7 @@ components:
       properties:
         id: {type: string, description: The ID that the control had.}
         target: {type: string, description: The endpoint or address.}
+        awaitsMachine: {type: boolean, description: 'It comes back if its machine registers again, unless you lift it.'}
       examples: [{"id": "c17", "target": "endpoint/web/i-1"}]
     TargetList:
       description: What a control can apply to.

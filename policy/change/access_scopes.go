@@ -52,8 +52,14 @@ var scopeRules = map[string]scopeRule{
 	}),
 	"control.delete": typedScopeRule(func(s *policy.State, b *DeleteControl) []string {
 		c, ok := s.Controls.Get(b.ID)
+		if d, _ := s.EmptiedDrains.Get(b.ID); !ok && d.AwaitsMachine() {
+			return boundEndpoints(d.Ended.Binding)
+		}
 		if !ok { // nothing changes
 			return nil
+		}
+		if c.Binding != nil && c.Binding.GoneAt != 0 {
+			return boundEndpoints(c.Binding)
 		}
 		return s.ObjectsInControl(&c)
 	}),
@@ -200,6 +206,10 @@ func (tx *txn) liftsOwnControl(b Body) bool {
 	}
 
 	c := tx.Controls.Ref(lift.ID)
+	if d, _ := tx.EmptiedDrains.Get(lift.ID); d.AwaitsMachine() {
+		return d.Ended.Actor == tx.change.Actor
+	}
+
 	switch {
 	case c == nil || c.Actor != tx.change.Actor:
 		return false

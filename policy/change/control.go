@@ -100,6 +100,7 @@ func (b PutControl) apply(tx *txn) error {
 		Actor: tx.change.Actor, Person: tx.change.Person, CreatedAt: tx.Clock, Override: tx.change.Override, GiveWay: b.GiveWay,
 		UntilBelow: b.UntilBelow, Floor: b.Floor,
 	}
+	c.Binding = tx.newBinding(&c)
 	if b.Share != nil {
 		c.Share = *b.Share
 	}
@@ -399,7 +400,11 @@ func (b DeleteControl) apply(tx *txn) error {
 	if d, ended := tx.EmptiedDrains.Get(b.ID); !ok && ended {
 		tx.forgetEnded(b.ID)
 		tx.outcome.Revision = tx.Revision
-		tx.warnf("the drain of %s had already ended, after its last server was deleted", d.Target)
+		if d.AwaitsMachine() {
+			tx.warnf("the server of %s is gone; this %s will not apply if it returns", d.Target, d.Ended.Action)
+		} else {
+			tx.warnf("the drain of %s had already ended, after its last server was deleted", d.Target)
+		}
 		return nil
 	}
 	if !ok {

@@ -53,7 +53,7 @@ func (tx *txn) followServerControls(before *policy.State) {
 
 	pools := tx.Pools.Touched(before.Pools)
 	was, is := serverTargets(before, pools), serverTargets(tx.State, pools)
-	for id, c := range tx.Controls.Refs {
+	for id, c := range tx.Controls.Copy().Refs {
 		var had, has []string
 		for _, target := range c.Targets() {
 			had, has = append(had, was[target]...), append(has, is[target]...)
@@ -72,6 +72,12 @@ func (tx *txn) followServerControls(before *policy.State) {
 
 		moved := slices.ContainsFunc(had, func(endpoint string) bool { return is[endpoint] != nil })
 		endsWithServer := c.Action == policy.Drain && c.Source == policy.ByOperator && !tx.isFailoverDrain(id)
+		if c.Binding != nil && !moved && !(endsWithServer && c.Actor == tx.change.Actor) {
+			tx.awaitMachine(before, *c, had)
+			continue
+		}
+
+		tx.unbind(*c)
 		if !moved && (c.Reboot || (endsWithServer && (tx.automatic || c.Actor == tx.change.Actor || c.Fleet != ""))) {
 			tx.EmptiedDrains.Set(id, policy.EmptiedDrain{Target: c.Target, Index: tx.Index, Endpoints: had})
 			continue
@@ -119,19 +125,26 @@ func (tx *txn) warnOfDrain(endpoint string, c *policy.Control) {
 	}
 }
 
-// forgetEndedDrains deletes the oldest records of ended drains beyond maxEndedDrains.
+// forgetEndedDrains deletes the oldest records of ended drains beyond maxEndedDrains. Those that await their machines
+// count separately, so that the drains of sidecars do not push them out.
 func (tx *txn) forgetEndedDrains() {
 	if tx.EmptiedDrains.Len() <= max(maxEndedDrains, tx.base.EmptiedDrains.Len()) {
 		return
 	}
 
+	tx.forgetOldestEnded(false)
+	tx.forgetOldestEnded(true)
+}
+
+// forgetOldestEnded is like forgetEndedDrains for the drains that await their machines, or for the others.
+func (tx *txn) forgetOldestEnded(awaiting bool) {
 	type ended struct {
 		id    string
 		index uint64
 	}
 	var list []ended
 	for id, d := range tx.EmptiedDrains.Refs {
-		if !tx.Controls.Has(id) {
+		if !tx.Controls.Has(id) && d.AwaitsMachine() == awaiting {
 			list = append(list, ended{id, d.Index})
 		}
 	}
@@ -152,7 +165,7 @@ func (tx *txn) restoreEndedDrains(before *policy.State) {
 	reverts := tx.change.Undoes != 0 || tx.isRollback
 	isBack := func(id string) bool { return endpointExists(tx.State, id) && !endpointExists(before, id) }
 	for id, d := range before.EmptiedDrains.All {
-		if d.Ended == nil || !slices.ContainsFunc(d.Endpoints, isBack) {
+		if d.Ended == nil || d.AwaitsMachine() || !slices.ContainsFunc(d.Endpoints, isBack) {
 			continue
 		}
 
@@ -178,14 +191,20 @@ func (tx *txn) warnOfEndedDrains(before *policy.State) {
 	}
 
 	servers := sync.OnceValue(func() map[string][]string { return serverTargets(tx.State, tx.Pools.Touched(before.Pools)) })
-	isNew := func(endpoint string) bool { return !endpointExists(before, endpoint) }
 	for id, d := range tx.EmptiedDrains.Refs {
-		if d.Ended == nil {
+		if d.Ended == nil || d.AwaitsMachine() {
 			continue
 		}
 
 		for _, deleted := range renames.RecentlyDeleted(d.Ended, tx.Clock) {
-			if slices.ContainsFunc(servers()["address/"+deleted.Host], isNew) {
+			isBack := func(endpoint string) bool {
+				for pool, e := range tx.EndpointsNamed(endpoint) {
+					return !endpointExists(before, endpoint) && deleted.Gone.MayBe(tx.State, pool, e)
+				}
+				return false
+			}
+
+			if slices.ContainsFunc(servers()["address/"+deleted.Host], isBack) {
 				tx.warnCoded(message.ControlEscaped, "the drain %s of %s (%q) ended when %s was deleted; it gets clients whenever it is healthy, unless you run meridian drain %s",
 					id, d.Target, d.Ended.Reason, deleted.Host, deleted.Host)
 				break

@@ -19,12 +19,20 @@ func (tx *txn) followControls(before *policy.State) {
 	if tx.sketching { // a sketch is not validated, so its templates may form a cycle
 		return
 	}
-	if tx.transition != nil || tx.Feature < feature.Codes || !changesEndpoints(before, tx.State) { // below that level, warnings are hashed
+	if tx.transition != nil || tx.Feature < feature.Codes { // below that level, warnings are hashed
+		return
+	}
+	if tx.registered == "" && !changesEndpoints(before, tx.State) {
 		return
 	}
 
+	before = tx.withoutReplaced(before)
+	newcomers := tx.newcomers(before)
 	tx.restoreEndedDrains(before)
+	tx.releaseNewMachines(before, newcomers)
+
 	tx.transition = renames.TransitionOf(before, tx.State)
+	tx.forgetGoneEscapes(before)
 	for _, c := range tx.transition.FollowedControls() {
 		was := tx.Controls.Ref(c.ID).Targets()
 		tx.Controls.Set(c.ID, c)
@@ -41,6 +49,8 @@ func (tx *txn) followControls(before *policy.State) {
 		}
 	}
 
+	tx.followMachines(newcomers)
+
 	escapes := tx.transition.Escapes()
 	for _, e := range escapes[:min(len(escapes), maxEscapeWarnings)] {
 		tx.outcome.Warn(message.Coded(message.ControlEscaped, "%s", e.String()))
@@ -48,7 +58,7 @@ func (tx *txn) followControls(before *policy.State) {
 	if more := len(escapes) - maxEscapeWarnings; more > 0 {
 		tx.outcome.Warn(message.Coded(message.ControlEscaped, "%d more endpoints escape a drain or another control; see meridian get drains", more))
 	}
-	tx.recordLosses(escapes)
+	tx.recordLosses(before, escapes)
 }
 
 // changesEndpoints reports whether two states differ in their endpoints, or in the targets or services that have them.
@@ -70,7 +80,7 @@ func firstTargets(targets []string) string {
 
 // recordLosses notes in each active drain the servers that have escaped it, so that no wait for it succeeds while they are served.
 // It also notes those that are deleted, because the next change may add them under new names.
-func (tx *txn) recordLosses(escapes []renames.Escape) {
+func (tx *txn) recordLosses(before *policy.State, escapes []renames.Escape) {
 	if tx.Feature < feature.Renames {
 		return
 	}
@@ -88,7 +98,8 @@ func (tx *txn) recordLosses(escapes []renames.Escape) {
 		tx.Controls.Set(id, c)
 	}
 
-	for id, deleted := range tx.transition.Deletions() {
+	gone := func(old renames.Placed) *policy.GoneServer { return tx.goneServer(before, old) }
+	for id, deleted := range tx.transition.Deletions(gone) {
 		c, _ := tx.Controls.Get(id)
 		c.Deleted = deleted
 		tx.Controls.Set(id, c)

@@ -421,6 +421,19 @@ func registrationsState() *policy.State {
 	return s
 }
 
+// machinesState returns a state with the table and the fields of feature.Machines.
+func machinesState() *policy.State {
+	m := policy.Machine{Name: "a", ID: "A"}
+	s := policy.NewState()
+	s.Registrations.Set("endpoint/us/a", policy.Registration{Machine: m.ID, RevivedAt: 1, ReturnedAt: 2})
+	s.Controls.Set("c17", policy.Control{
+		ID: "c17", Target: "endpoint/us/a", Action: policy.Drain,
+		Binding: &policy.MachineBinding{Machines: []policy.Machine{m}, Pools: []string{"us"}, Linger: fleetRemoveAfter, GoneAt: 3, Assumed: true},
+		Deleted: []policy.DeletedServer{{Host: "192.0.2.1", Target: "endpoint/us/a", At: 3, Gone: &policy.GoneServer{Machine: m, Owner: "sidecar:web"}}},
+	})
+	return s
+}
+
 // keptState returns a state with an audit entry that was kept after its eviction.
 func keptState() *policy.State {
 	s := policy.NewState()
@@ -442,6 +455,7 @@ func TestStateGolden(t *testing.T) {
 	states["state-entries"].EntryPoints.Set(wwwHost, leadsElsewhere)
 	states["state-unpruned"] = policy.NewState()
 	states["state-unpruned"].Unpruned.Set("notification/pager", true)
+	states["state-machines"] = machinesState()
 	states["state-tokens"] = policy.NewState()
 	states["state-tokens"].FormerTokens.Set("0a1b2c3d", policy.FormerToken{Name: "ci", GoneAt: 1, Job: true})
 	states["state-stops"] = policy.NewState()

@@ -34,7 +34,7 @@ func (tx *txn) applyForFleet(fleet string, body Body) error {
 		if c != nil && c.Reboot {
 			return tx.endReboot(c)
 		}
-		if c != nil && c.Fleet != fleet {
+		if d, _ := tx.EmptiedDrains.Get(b.ID); d.AwaitsMachine() || (c != nil && c.Fleet != fleet) {
 			return apierr.Errorf(apierr.Forbidden, "a sidecar may lift only the drains of its own fleet, and %s is not one", b.ID)
 		}
 		return DeleteControl{ID: b.ID}.apply(tx)
@@ -83,14 +83,16 @@ func checkFleetOwns(fleet string, pool *policy.Pool, e *policy.Endpoint) error {
 }
 
 // registerServer adds a server, or gives it new addresses. It takes only the name and the addresses from b, and keeps
-// what an editor has set. Another server of the fleet that has one of the addresses is gone, so this one replaces it.
+// what an editor has set, unless that was for a server that is gone. It displaces any other server of the fleet that has
+// one of the addresses.
 func (tx *txn) registerServer(fleet string, b PutEndpoint) error {
 	pool, err := tx.fleetPool(b.Pool)
 	if err != nil {
 		return err
 	}
 
-	addresses := b.Endpoint.Addrs()
+	stored, addresses := pool, b.Endpoint.Addrs()
+	pool = tx.replaceGone(stored, &b.Endpoint, b.Machine)
 	if err := tx.checkAddressesInScope(addresses); err != nil {
 		return err
 	}
@@ -120,7 +122,8 @@ func (tx *txn) registerServer(fleet string, b PutEndpoint) error {
 
 	e.Address, e.Addresses = b.Endpoint.Address, b.Endpoint.Addresses
 	next := rest.WithEndpoint(e)
-	if sameJSON(next, pool) {
+	tx.noteMachine(pool, &e, b.Machine)
+	if tx.replaced == nil && sameJSON(next, stored) {
 		tx.outcome.Revision = tx.Revision
 		return nil
 	}
@@ -194,5 +197,7 @@ func (tx *txn) removeServer(fleet string, b DeleteEndpoint) error {
 	if id := policy.EndpointID(b.Pool, b.Name); tx.FleetDrains(fleet, id) == nil {
 		return apierr.Errorf(apierr.Conflict, "a sidecar must drain %s before it removes it", id)
 	}
+
+	tx.leaving = true
 	return b.apply(tx)
 }

@@ -18,6 +18,8 @@ type PutEndpoint struct {
 	Pool           string          `json:"pool"`
 	Endpoint       policy.Endpoint `json:"endpoint"`
 	ReplaceRecords bool            `json:"replaceRecords,omitempty"` // as in RecordOptions
+	// Machine is the identity that a sidecar gives for its machine. It needs feature.Machines.
+	Machine string `json:"machine,omitempty"`
 }
 
 // DeleteEndpoint deletes one endpoint of a pool. IfMatch is as in PutEndpoint. It may take the last endpoint from a
@@ -29,6 +31,9 @@ type DeleteEndpoint struct {
 
 // level returns the feature level that the change needs.
 func (b PutEndpoint) level() int {
+	if b.Machine != "" {
+		return feature.Machines
+	}
 	if b.Endpoint.RemoveAfter != 0 {
 		return feature.Endpoints
 	}
@@ -68,8 +73,13 @@ func (b PutEndpoint) apply(tx *txn) error {
 		return nil
 	}
 
-	next := stored.Spec.WithEndpoint(b.Endpoint)
-	tx.noteRegistrant(&stored.Spec, &b.Endpoint)
+	pool := &stored.Spec
+	if b.Endpoint.RemoveAfter != 0 && !tx.inBatch { // a part of a batch has a transaction of its own
+		pool = tx.replaceGone(pool, &b.Endpoint, "")
+	}
+
+	next := pool.WithEndpoint(b.Endpoint)
+	tx.noteRegistrant(pool, &b.Endpoint)
 	i := next.EndpointIndex(b.Endpoint.Name)
 	if next.Owner != nil && next.Endpoints[i].Owner == nil {
 		tx.warnOfOwner("pool "+b.Pool, next.Owner, nil, true)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -35,7 +36,7 @@ func (b ExpireEndpoint) apply(tx *txn) error {
 		return apierr.Errorf(apierr.Stale, "endpoint %q of pool %q is no longer due for removal", b.Name, b.Pool)
 	}
 
-	tx.automatic, tx.skipReview = true, true
+	tx.automatic, tx.skipReview, tx.leaving = true, true, true
 	if err := (DeleteEndpoint{Pool: b.Pool, Name: b.Name}).apply(tx); err != nil {
 		return err
 	}
@@ -78,9 +79,35 @@ func (tx *txn) noteRegistrant(pool *policy.Pool, e *policy.Endpoint) {
 	}
 }
 
-// dropOrphanRegistrants forgets who registered the endpoints that are gone, or no longer have removeAfter.
+// noteMachine records that a machine has registered as an endpoint of a pool.
+func (tx *txn) noteMachine(pool *policy.Pool, e *policy.Endpoint, identity string) {
+	if tx.Feature < feature.Machines {
+		return
+	}
+
+	tx.registered = policy.EndpointID(pool.Name, e.Name)
+	earlier, _ := tx.Registrations.Get(tx.registered)
+	r := policy.Registration{Machine: identity, ReturnedAt: earlier.ReturnedAt}
+	if tx.ServerIsGone(pool, e, tx.Clock) {
+		r.ReturnedAt = tx.Clock
+	}
+
+	if r == (policy.Registration{}) {
+		tx.Registrations.Delete(tx.registered)
+	} else {
+		tx.Registrations.Set(tx.registered, r)
+	}
+}
+
+// dropOrphanRegistrants forgets the registrations of the endpoints that are deleted, or are no longer registered.
 func (tx *txn) dropOrphanRegistrants(before *policy.State) {
-	if tx.Registrants.Len() == 0 || before.Pools.Sum() == tx.Pools.Sum() {
+	dropOrphans(tx, before, tx.Registrants, func(e *policy.Endpoint) bool { return e.RemoveAfter != 0 })
+	dropOrphans(tx, before, tx.Registrations, (*policy.Endpoint).IsRegistered)
+}
+
+// dropOrphans deletes from a table by endpoint ID the endpoints that the change deletes, or that no longer belong in it.
+func dropOrphans[V any](tx *txn, before *policy.State, table *cowtree.Tree[V], belongs func(*policy.Endpoint) bool) {
+	if table.Len() == 0 || before.Pools.Sum() == tx.Pools.Sum() {
 		return
 	}
 
@@ -88,9 +115,9 @@ func (tx *txn) dropOrphanRegistrants(before *policy.State) {
 	for _, name := range tx.Pools.Touched(before.Pools) {
 		pool, _ := tx.Pools.Get(name)
 		prefix := policy.EndpointID(name, "")
-		tx.Registrants.Ascend(prefix, func(id, _ string) bool {
+		table.Ascend(prefix, func(id string, _ V) bool {
 			endpoint, ok := strings.CutPrefix(id, prefix)
-			if e := findEndpoint(&pool.Spec, endpoint); ok && (e == nil || e.RemoveAfter == 0) {
+			if e := findEndpoint(&pool.Spec, endpoint); ok && (e == nil || !belongs(e)) {
 				gone = append(gone, id)
 			}
 			return ok
@@ -98,6 +125,6 @@ func (tx *txn) dropOrphanRegistrants(before *policy.State) {
 	}
 
 	for _, id := range gone {
-		tx.Registrants.Delete(id)
+		table.Delete(id)
 	}
 }

@@ -343,8 +343,9 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 	zones.Unpruned.Set("notification/pager", true)
 	zones.FormerTokens.Set("0a1b2c3d", policy.FormerToken{Name: "ci"})
 	zones.Undrains.Set("region/us", 1)
+	zones.Registrations.Set("endpoint/us/a", policy.Registration{Machine: "A"})
 	zones.FormerAddresses.Set("192.0.2.53", policy.FormerAddress{Kind: policy.FormerKept})
-	leave := strings.Fields(`IDs Removed Stops Staged Requests RequestLog Latencies Loads Sources Retractions NameLosses Undrains Registrants EmptiedDrains Sheds Weights Signals Handovers Sessions Notified Incidents Drafts
+	leave := strings.Fields(`IDs Removed Stops Staged Requests RequestLog Latencies Loads Sources Retractions NameLosses Undrains Registrants Registrations EmptiedDrains Sheds Weights Signals Handovers Sessions Notified Incidents Drafts
 		Switches Paces Schedules Flats Resolutions Arrivals Released Certificates Updates Lingering FailingReceivers`)
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[policy.State]()) {
 		if !strings.HasPrefix(f.Type.String(), "*cowtree.Tree[") {

@@ -45,6 +45,9 @@ type txn struct {
 	emptyChecked [2][9]uint64
 	transition   *renames.Transition // set by followControls
 	isTrial      bool                // the result is only a preview
+	leaving      bool                // the change deletes a server because it is gone
+	registered   string              // the ID of the endpoint that the change registers
+	replaced     []renames.Placed    // the gone servers whose place that endpoint takes
 	forecasts    safety.ForecastCache
 	validated    *ValidationCache // may be nil
 }

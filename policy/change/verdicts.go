@@ -51,6 +51,7 @@ func (b RecordVerdicts) apply(tx *txn) error {
 		}
 	}
 
+	tx.noteRevivals(pools)
 	tx.updatePrimaries(pools)
 	return nil
 }

@@ -30,7 +30,7 @@ func diffControls(before, after *policy.State) (m controlChanges) {
 		old, was := in(before, id)
 		if before.Feature >= feature.Renames { // following a rename is a part of the change to the configuration
 			old.Target, old.Also, old.Formerly = c.Target, c.Also, c.Formerly
-			old.Escaped, old.Deleted = c.Escaped, c.Deleted
+			old.Escaped, old.Deleted, old.Binding = c.Escaped, c.Deleted, c.Binding
 		}
 
 		switch ended, _ := before.EmptiedDrains.Get(id); {

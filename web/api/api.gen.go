@@ -3788,6 +3788,9 @@ type EffectRoute struct {
 //
 // Examples: {"id":"c17","target":"endpoint/web/i-1"}
 type EndedDrain struct {
+	// AwaitsMachine It comes back if its machine registers again, unless you lift it.
+	AwaitsMachine bool `json:"awaitsMachine,omitempty,omitzero"`
+
 	// Id The ID that the control had.
 	Id string `json:"id"`
 
@@ -4419,6 +4422,10 @@ type FleetServer struct {
 
 	// DryRun Check the change, but do not make it. Only a registration accepts this.
 	DryRun bool `json:"dryRun,omitempty,omitzero"`
+
+	// Machine An identity of the machine that survives its reboots and differs between copies of an image, such as the ID of a cloud instance. It has at most 128 letters, digits and characters of `._:-`.
+	// It decides whether an operator's drain of an earlier server applies to this one. Only a registration uses it, from feature level 20.
+	Machine string `json:"machine,omitempty,omitzero"`
 
 	// Name The endpoint's name in it.
 	Name string `json:"name"`
@@ -14720,7 +14727,8 @@ type ClientInterface interface {
 	// ListEndedDrains List the drains that ended with their endpoints
 	//
 	// A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
-	// The last 1,000 such drains are remembered, and lifting one of them still succeeds.
+	// An operator's drain of a registered server ends once that has been gone for its `removeAfter`, but returns if the machine does.
+	// The last 1,000 drains of each kind are remembered, and lifting one of them still succeeds.
 	//
 	// Corresponds with GET /ended-drains (the `ListEndedDrains` operationId).
 	ListEndedDrains(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -15873,7 +15881,8 @@ type ClientInterface interface {
 	// RegisterServerWithBody Add a server to a pool, as a member of the token's fleet
 	//
 	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-	// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+	// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+	// A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 	// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 	//
 	// Takes any type of body and a specified content type.
@@ -15884,7 +15893,8 @@ type ClientInterface interface {
 	// RegisterServer Add a server to a pool, as a member of the token's fleet
 	//
 	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-	// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+	// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+	// A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 	// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 	//
 	// Takes a body of the `application/json` content type.
@@ -18417,7 +18427,8 @@ func (c *Client) SkipDrillStep(ctx context.Context, id DrillPath, params *SkipDr
 // ListEndedDrains List the drains that ended with their endpoints
 //
 // A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
-// The last 1,000 such drains are remembered, and lifting one of them still succeeds.
+// An operator's drain of a registered server ends once that has been gone for its `removeAfter`, but returns if the machine does.
+// The last 1,000 drains of each kind are remembered, and lifting one of them still succeeds.
 //
 // Corresponds with GET /ended-drains (the `ListEndedDrains` operationId).
 func (c *Client) ListEndedDrains(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -20860,7 +20871,8 @@ func (c *Client) DrainForReboot(ctx context.Context, body DrainForRebootJSONRequ
 // RegisterServerWithBody Add a server to a pool, as a member of the token's fleet
 //
 // A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+// A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 // It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 //
 // Takes any type of body and a specified content type.
@@ -20881,7 +20893,8 @@ func (c *Client) RegisterServerWithBody(ctx context.Context, contentType string,
 // RegisterServer Add a server to a pool, as a member of the token's fleet
 //
 // A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+// A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 // It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 //
 // Takes a body of the `application/json` content type.

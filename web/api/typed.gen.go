@@ -2097,7 +2097,8 @@ type ClientWithResponsesInterface interface {
 	// ListEndedDrainsWithResponse List the drains that ended with their endpoints
 	//
 	// A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
-	// The last 1,000 such drains are remembered, and lifting one of them still succeeds.
+	// An operator's drain of a registered server ends once that has been gone for its `removeAfter`, but returns if the machine does.
+	// The last 1,000 drains of each kind are remembered, and lifting one of them still succeeds.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -3402,7 +3403,8 @@ type ClientWithResponsesInterface interface {
 	// RegisterServerWithBodyWithResponse Add a server to a pool, as a member of the token's fleet
 	//
 	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-	// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+	// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+	// A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 	// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -3413,7 +3415,8 @@ type ClientWithResponsesInterface interface {
 	// RegisterServerWithResponse Add a server to a pool, as a member of the token's fleet
 	//
 	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-	// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+	// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+	// A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 	// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -18750,7 +18753,8 @@ func (c *ClientWithResponses) SkipDrillStepWithResponse(ctx context.Context, id 
 // ListEndedDrainsWithResponse List the drains that ended with their endpoints
 //
 // A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
-// The last 1,000 such drains are remembered, and lifting one of them still succeeds.
+// An operator's drain of a registered server ends once that has been gone for its `removeAfter`, but returns if the machine does.
+// The last 1,000 drains of each kind are remembered, and lifting one of them still succeeds.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -20829,7 +20833,8 @@ func (c *ClientWithResponses) DrainForRebootWithResponse(ctx context.Context, bo
 // RegisterServerWithBodyWithResponse Add a server to a pool, as a member of the token's fleet
 //
 // A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+// A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 // It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -20846,7 +20851,8 @@ func (c *ClientWithResponses) RegisterServerWithBodyWithResponse(ctx context.Con
 // RegisterServerWithResponse Add a server to a pool, as a member of the token's fleet
 //
 // A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+// A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 // It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).

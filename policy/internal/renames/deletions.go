@@ -1,6 +1,7 @@
 package renames
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -14,15 +15,21 @@ const (
 	maxDeleted     = 256 // besides those of the present change
 )
 
-// Deletions returns the new [policy.Control.Deleted] of each drain that loses servers, by its ID.
-func (t *Transition) Deletions() map[string][]policy.DeletedServer {
+// Deletions returns the new [policy.Control.Deleted] of each drain that loses servers, by its ID. gone
+// returns [policy.DeletedServer.Gone] for a departure.
+func (t *Transition) Deletions(gone func(Placed) *policy.GoneServer) map[string][]policy.DeletedServer {
 	if len(t.Departures) == 0 || t.after.Controls.Len() == 0 {
 		return nil
 	}
 
 	index, lists := indexControls(t.before, t.after), map[string][]policy.DeletedServer{}
 	for _, old := range t.Departures {
-		for _, c := range index.covering(old) {
+		controls, machine := index.covering(old), gone(old)
+		if machine != nil { // it no longer counts as escaped, but would again if it returned
+			controls = append(controls, escapedBy(t.before, t.after, old)...)
+		}
+
+		for _, c := range controls {
 			if !c.Removes() {
 				continue
 			}
@@ -32,11 +39,23 @@ func (t *Transition) Deletions() map[string][]policy.DeletedServer {
 				lists[c.ID] = earlier[max(0, len(earlier)-maxDeleted):]
 			}
 			for _, host := range old.hosts() {
-				lists[c.ID] = append(lists[c.ID], policy.DeletedServer{Host: host, Target: coveredBy(old, c.Targets()), At: t.after.Clock})
+				target := cmp.Or(coveredBy(old, c.Targets()), c.Target)
+				lists[c.ID] = append(lists[c.ID], policy.DeletedServer{Host: host, Target: target, At: t.after.Clock, Gone: machine})
 			}
 		}
 	}
 	return lists
+}
+
+// escapedBy returns those controls of s that an endpoint's server has escaped, and that are in other too.
+func escapedBy(s, other *policy.State, p Placed) (list []*policy.Control) {
+	for id, c := range s.Controls.Refs {
+		hasEscaped := func(host string) bool { return slices.Contains(c.Escaped, host) }
+		if other.Controls.Has(id) && len(c.Escaped) > 0 && slices.ContainsFunc(p.hosts(), hasEscaped) {
+			list = append(list, c)
+		}
+	}
+	return list
 }
 
 // RecentlyDeleted returns a new list of a control's recently deleted servers. A control that has lost its target's name
@@ -51,7 +70,8 @@ func RecentlyDeleted(c *policy.Control, now int64) []policy.DeletedServer {
 // A comeback is a server that an earlier change deleted from a control, and that is in a new endpoint or newly in service.
 type comeback struct {
 	control *policy.Control
-	target  string // the one that covered it
+	target  string             // the one that covered it
+	gone    *policy.GoneServer // as in policy.DeletedServer
 }
 
 // findComebacks returns the comebacks among the arrivals.
@@ -59,8 +79,8 @@ func (t *Transition) findComebacks() map[*Arrival][]comeback {
 	byHost := map[string][]comeback{}
 	for id, c := range t.before.Controls.Refs {
 		for _, d := range RecentlyDeleted(c, t.after.Clock) {
-			if t.after.Controls.Has(id) {
-				byHost[d.Host] = append(byHost[d.Host], comeback{c, d.Target})
+			if t.after.Controls.Has(id) && !c.Binding.IsGone(t.after.Clock) { // a bound control knows its machine by itself
+				byHost[d.Host] = append(byHost[d.Host], comeback{c, d.Target, d.Gone})
 			}
 		}
 	}
@@ -74,7 +94,8 @@ func (t *Transition) findComebacks() map[*Arrival][]comeback {
 		a := &t.Arrivals[i]
 		for _, host := range a.hosts() {
 			if byHost[host] != nil && (len(a.origins()) == 0 || t.isNewInService(a, host)) {
-				found[a] = append(found[a], byHost[host]...)
+				isOther := func(back comeback) bool { return !back.gone.MayBe(t.after, a.Pool, a.Endpoint) }
+				found[a] = append(found[a], slices.DeleteFunc(slices.Clone(byHost[host]), isOther)...)
 			}
 		}
 	}

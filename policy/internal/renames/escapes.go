@@ -77,7 +77,7 @@ func (t *Transition) coveredServers(had controlIndex) map[server][]cover {
 	left := map[string][]*policy.Control{} // by host
 	for id, c := range t.before.Controls.Refs {
 		for _, host := range c.Escaped {
-			if t.after.Controls.Has(id) {
+			if now := t.after.Controls.Ref(id); now != nil && slices.Contains(now.Escaped, host) {
 				left[host] = append(left[host], c)
 			}
 		}

@@ -116,14 +116,14 @@ func (t *Transition) FollowedControls() (list []policy.Control) {
 
 		f := follower{Transition: t, id: id, had: c.Targets(), related: related[id], exists: map[string]bool{}}
 		if targets := f.targets(); !slices.Equal(targets, f.had) {
-			list = append(list, retarget(c, targets))
+			list = append(list, Retarget(c, targets))
 		}
 	}
 	return list
 }
 
-// retarget returns a control with other targets, the first of which is its main one.
-func retarget(c policy.Control, targets []string) policy.Control {
+// Retarget returns a control with other targets, the first of which is its main one.
+func Retarget(c policy.Control, targets []string) policy.Control {
 	older := c.Formerly[max(0, len(c.Formerly)-maxFormerly):]
 	c.Formerly = slices.DeleteFunc(slices.Concat(older, c.Targets()), func(old string) bool { return slices.Contains(targets, old) || isPlaceholder(old) })
 

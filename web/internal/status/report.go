@@ -140,7 +140,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 		}
 	}
 
-	problems = slices.Concat(problems, lossProblems(from), clusterProblems(cluster, from), controlProblems(from.State), certificateProblems(from))
+	problems = slices.Concat(problems, lossProblems(from), clusterProblems(cluster, from), controlProblems(from.State), oldDrainProblems(from), certificateProblems(from))
 	if reachesLeader(cluster) { // otherwise there is a line about the leader
 		problems = append(problems, awaitReceivers()...)
 	}

@@ -15,7 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// runningWork lists the drills that have not ended, and then the controls, oldest first. snap may be nil.
+// runningWork lists the drills that have not ended, and then the controls, oldest first. It leaves out those whose
+// machines are long gone. snap may be nil.
 func runningWork(s *policy.State, snap *snapshot.Snapshot, now, wall time.Time) []api.StatusWork {
 	list := []api.StatusWork{}
 	for _, d := range s.Drills.Refs {
@@ -32,6 +33,10 @@ func runningWork(s *policy.State, snap *snapshot.Snapshot, now, wall time.Time) 
 
 	drills, overlaps := len(list), shareOverlaps(s)
 	for _, c := range s.Controls.Refs {
+		if s.MachineIsLongGone(c, now.UnixNano()) {
+			continue
+		}
+
 		list = append(list, api.StatusWork{
 			Kind: string(c.Action), Id: c.ID, Target: c.Target, Summary: workSummary(s, snap, c, overlaps[c.ID]), Detail: controlDetail(s, c, now, wall),
 			Since: clockTime(c.Since()), ExpiresAt: clockTime(c.ExpiresAt), Command: liftCommand(c),
@@ -98,6 +103,8 @@ func controlSummary(s *policy.State, c *policy.Control) string {
 		return fmt.Sprintf("%s is limited to %d%% of its clients", subject, c.KeptPercent())
 	case c.AwaitsDestination:
 		return subject + " is drained, but keeps the clients that have nowhere else to go"
+	case c.Binding != nil && c.Binding.GoneAt != 0:
+		return subject + " has left its pool, and stays drained if it returns"
 	case c.Local():
 		return subject + " is drained on this node only"
 	}
@@ -198,6 +205,33 @@ func controlProblems(s *policy.State) (list []problem) {
 				Summary: fmt.Sprintf("The %s is %s", wording.ControlName(s, c), cmp.Or(c.Phase, "held")), Cause: wording.WithTokenNames(s, c.Problem),
 				Next: "Remove the cause, or end it", Command: liftCommand(c), Manual: manualDrain,
 			}})
+		}
+	}
+	return list
+}
+
+// oldDrainProblems returns a line for each drain that keeps out a healthy server which may not be the machine that the
+// operator meant.
+func oldDrainProblems(from Sources) (list []problem) {
+	s := from.State
+	for _, c := range s.Controls.Refs {
+		if c.Binding == nil || !c.Binding.Assumed || !c.Active() || !c.Removes() {
+			continue
+		}
+
+		for pool, e := range s.CoveredEndpoints(c.Selection()) {
+			if s.HealthOfChecks(pool, e, nil).Status == policy.Down {
+				continue
+			}
+
+			server := wording.ServersOf(s).Of(policy.EndpointID(pool.Name, e.Name)).Name
+			list = append(list, problem{rank: rankWarning, StatusProblem: api.StatusProblem{
+				Kind: string(assess.Controlled), Tone: toneDegraded, Control: c.ID, Target: c.Target, Since: clockTime(c.Since()),
+				Summary: fmt.Sprintf("An old %s keeps %s out, although it may be a new machine", c.Action, server),
+				Cause:   controlDetail(s, c, from.Clock, from.Now),
+				Next:    "If it is new, or repaired", Command: liftCommand(c), Manual: "/docs/traffic/sidecar#drain-a-registered-server",
+			}})
+			break
 		}
 	}
 	return list

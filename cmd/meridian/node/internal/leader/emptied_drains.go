@@ -13,13 +13,14 @@ import (
 const showClosedWindow = 5 * time.Second
 
 // EndEmptiedDrains ends the drains whose endpoints were deleted, once their TTL windows have closed. It does not wait
-// for a node that is out of reach, or for a secondary that lags, because those will get the deletion first.
+// for a node that is out of reach, or for a secondary that lags, because those will get the deletion first. One that
+// is bound to a machine also outlasts an ordinary reboot.
 func (d *Duties) EndEmptiedDrains(ctx context.Context) {
 	s := d.State()
 	var ids []string
 	var queries []policy.WindowQuery
-	for id := range s.Controls.Refs {
-		if e, ok := s.EmptiedDrains.Get(id); ok {
+	for id, c := range s.Controls.Refs {
+		if e, ok := s.EmptiedDrains.Get(id); ok && (c.Binding == nil || s.MachineIsLongGone(c, d.Clock())) {
 			ids = append(ids, id)
 			queries = append(queries, policy.WindowQuery{Index: e.Index, Endpoints: e.Endpoints, By: []string{"control/" + id}})
 		}

@@ -91,3 +91,22 @@ func TestEmptiedDrainWaitsForItsWindow(t *testing.T) {
 		}
 	}
 }
+
+func TestBoundDrainOutlastsAReboot(t *testing.T) {
+	closed := policy.Window{State: policy.WindowDrained, Nodes: []policy.NodeWindow{{ClosesAt: time.Now().Add(-time.Minute)}}}
+	for away, want := range map[time.Duration]bool{time.Minute: false, time.Hour: true} {
+		s := nodetest.State(3)
+		s.Feature = feature.Latest
+		binding := &policy.MachineBinding{Linger: units.Duration(10 * time.Minute), GoneAt: 1}
+		s.Controls.Set("c5", policy.Control{ID: "c5", Target: "endpoint/web/gone", Action: policy.Drain, Binding: binding})
+		s.EmptiedDrains.Set("c5", policy.EmptiedDrain{Target: "endpoint/web/gone", Index: 6})
+
+		l := newTestLeader(t, s)
+		l.Clock = func() int64 { return int64(away) }
+		l.Windows = func(context.Context, []policy.WindowQuery) []policy.Window { return []policy.Window{closed} }
+		l.EndEmptiedDrains(t.Context())
+		if ended := !l.Latest().Controls.Has("c5"); ended != want {
+			t.Errorf("after %v: ended = %v, want %v", away, ended, want)
+		}
+	}
+}
