@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 	"time"
@@ -80,9 +81,15 @@ func (s *Sidecar) registerUnlessLeft(ctx context.Context) (changed bool, _ error
 
 // register adds the server to each of its pools, unless dryRun is set, and passes the results to report.
 func (s *Sidecar) register(ctx context.Context, dryRun bool, report func(id string, result api.FleetResult)) (changed bool, all error) {
+	devices, _ := net.Interfaces() // the identity can do without them
+	machine := machineIdentity("/", devices)
 	for _, pool := range s.cfg.Pools {
-		server := api.FleetServer{Pool: pool, Name: s.id.Name, Addresses: s.id.Addresses, DryRun: dryRun}
+		server := api.FleetServer{Pool: pool, Name: s.id.Name, Addresses: s.id.Addresses, Machine: machine, DryRun: dryRun}
 		result, _, err := cli.Decode[api.FleetResult](cli.ReadResponse(s.writes.RegisterServer(ctx, server)))
+		if cli.RefusesField(err, "machine") {
+			server.Machine = ""
+			result, _, err = cli.Decode[api.FleetResult](cli.ReadResponse(s.writes.RegisterServer(ctx, server)))
+		}
 		if err != nil {
 			s.writes.PreferNext()
 			all = errors.Join(all, fmt.Errorf("cannot register in pool %s: %w", pool, explain(err)))
