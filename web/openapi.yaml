@@ -6531,6 +6531,7 @@ components:
       properties:
         items: {type: array, items: {$ref: '#/components/schemas/Drill'}, description: Newest first.}
         more: {type: boolean, description: '`limit` left out older items.'}
+        full: {type: boolean, description: 'The history has reached its limit, so older items may be missing.'}
       examples: [{"items": []}]
     ReportTimes:
       type: object
@@ -6589,6 +6590,7 @@ components:
       properties:
         items: {type: array, items: {$ref: '#/components/schemas/Incident'}, description: 'The incidents, newest first.'}
         more: {type: boolean, description: 'Older incidents match too. To get them, set `until`.'}
+        beginsAt: {type: string, format: date-time, description: 'The time before which incidents may have been deleted. Present only if the search reached back beyond it.'}
         missing: {type: array, items: {type: string}, description: The nodes whose records could not be read.}
       examples: [{"items": []}]
     Incident:
@@ -6612,7 +6614,7 @@ components:
         services: {type: array, items: {type: string}, description: The first 100 affected services.}
         serviceCount: {type: integer, description: The number of affected services.}
         targets: {type: array, items: {type: string}, description: The first 100 targets that failed.}
-        timeline: {type: array, items: {$ref: '#/components/schemas/IncidentEvent'}, description: 'Up to 200 events, oldest first. Operators'' actions come from the audit log, and last only as long as its entries.'}
+        timeline: {type: array, items: {$ref: '#/components/schemas/IncidentEvent'}, description: 'Up to 200 events, oldest first. If there are more, those who made the most changes lose their latest.'}
         servers: {type: array, items: {$ref: '#/components/schemas/IncidentServer'}, description: 'The first 100 servers that failed, in order of time, and once for each of their pools. History from release 0.5.0 lacks those of whole pools.'}
         serverCount: {type: integer, description: 'The number of servers that failed, counted as in `servers`.'}
         machines: {type: array, items: {$ref: '#/components/schemas/IncidentServer'}, description: 'Like `servers`, but with one entry for each machine, however many pools it is in. `endpoint` is the first that failed.'}
@@ -6834,6 +6836,7 @@ components:
       properties:
         items: {type: array, items: {$ref: '#/components/schemas/Report'}, description: Newest first.}
         more: {type: boolean, description: '`limit` left out older items.'}
+        full: {type: boolean, description: 'The history has reached its limit, so older items may be missing.'}
       examples: [{"items": []}]
     DraftWrite:
       type: object
@@ -6999,6 +7002,7 @@ components:
       properties:
         items: {type: array, description: The drafts., items: {$ref: '#/components/schemas/Draft'}}
         more: {type: boolean, description: '`limit` left out older items.'}
+        full: {type: boolean, description: 'The history has reached its limit, so older items may be missing.'}
     SafetyRuleList: {description: 'All safety rules.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/SafetyRule'}}}, examples: [{"items": [{"name": "keep-one", "service": "www.example.com", "atLeast": {"regions": 1}}]}]}
     PlaceOverrideList: {description: 'All places.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/PlaceOverride'}}}, examples: [{"items": [{"cidr": "192.0.2.0/24", "country": "DE"}]}]}
     RegionList: {description: 'All regions.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Region'}}}, examples: [{"items": [{"name": "us-east", "place": {"iata": "IAD"}, "provider": "aws", "azs": ["a", "b"]}]}]}
@@ -7960,6 +7964,7 @@ components:
         target: {type: string, description: 'The target of the control, if the change affects exactly one.', examples: [region/eu-central]}
         scheduled: {type: boolean, description: The change created a control that starts later.}
         practice: {type: boolean, description: The change belongs to a practice run of a drill.}
+        routine: {type: string, description: 'The kind of routine work that the change is, if any: `registration` for a server that comes or goes, and `renewal` for the challenge of a certificate.', examples: [registration]}
         reason: {type: string, description: The reason given., examples: ['CHG-4711, more capacity in Frankfurt']}
         summary: {type: string, description: 'What it changed in the configuration or the zones, in one line. Absent if it changed neither, or was too large to keep.', examples: ['changed pool web: endpoints[a].weight from 1 to 2']}
         objects: {type: integer, description: How many objects it changed., examples: [3]}
@@ -7976,6 +7981,7 @@ components:
         current: {type: integer, format: uint64, description: The current revision.}
         oldest: {type: integer, format: uint64, description: The oldest revision that a rollback can reach.}
         next: {type: integer, format: uint64, description: 'Pass this as `before` to get the next page. Absent on the last page.'}
+        beginsAt: {type: string, format: date-time, description: 'The time before which revisions have expired. Present only on the last page, and only if some have.'}
     RevisionDiff:
       type: object
       examples: [{"from": 16, "to": 17, "changes": [{"op": "change", "object": "service/www.example.com", "field": "ttl", "old": "30", "new": "20"}]}]
@@ -8089,6 +8095,7 @@ components:
       properties:
         items: {type: array, description: 'The latest 1,000 entries, newest first.', items: {$ref: '#/components/schemas/NodeAct'}}
         more: {type: boolean, description: '`limit` left out older items.'}
+        full: {type: boolean, description: 'The history has reached its limit, so older items may be missing.'}
       examples: [{"items": [{"at": "2026-01-02T03:04:05Z", "kind": "refused", "actor": "0a1b2c3d", "call": "POST /api/v1/controls", "peer": "192.0.2.7:40112", "text": "forbidden"}]}]
     User:
       description: A user who logs in with a password.

@@ -2830,6 +2830,9 @@ type DraftHealth struct {
 //
 // Examples: {"items":[{"author":"user/anna","base":16,"createdAt":"2026-11-26T10:00:00Z","id":"d17","reviews":[{"actor":"user/bert","approve":true,"at":"2026-11-26T10:05:00Z"}],"state":"open","title":"more weight for Frankfurt","version":88}]}
 type DraftList struct {
+	// Full The history has reached its limit, so older items may be missing.
+	Full bool `json:"full,omitempty,omitzero"`
+
 	// Items The drafts.
 	Items []Draft `json:"items"`
 
@@ -3180,6 +3183,9 @@ type DrillForecast struct {
 //
 // Examples: {"items":[]}
 type DrillList struct {
+	// Full The history has reached its limit, so older items may be missing.
+	Full bool `json:"full,omitempty,omitzero"`
+
 	// Items Newest first.
 	Items []Drill `json:"items"`
 
@@ -5022,7 +5028,7 @@ type Incident struct {
 	// Targets The first 100 targets that failed.
 	Targets []string `json:"targets"`
 
-	// Timeline Up to 200 events, oldest first. Operators' actions come from the audit log, and last only as long as its entries.
+	// Timeline Up to 200 events, oldest first. If there are more, those who made the most changes lose their latest.
 	Timeline []IncidentEvent `json:"timeline,omitempty,omitzero"`
 
 	// Title A one-line title.
@@ -5082,6 +5088,9 @@ type IncidentEvent struct {
 //
 // Examples: {"items":[]}
 type IncidentList struct {
+	// BeginsAt The time before which incidents may have been deleted. Present only if the search reached back beyond it.
+	BeginsAt time.Time `json:"beginsAt,omitempty,omitzero"`
+
 	// Items The incidents, newest first.
 	Items []Incident `json:"items"`
 
@@ -5982,6 +5991,9 @@ type NodeActKind string
 //
 // Examples: {"items":[{"actor":"0a1b2c3d","at":"2026-01-02T03:04:05Z","call":"POST /api/v1/controls","kind":"refused","peer":"192.0.2.7:40112","text":"forbidden"}]}
 type NodeAudit struct {
+	// Full The history has reached its limit, so older items may be missing.
+	Full bool `json:"full,omitempty,omitzero"`
+
 	// Items The latest 1,000 entries, newest first.
 	Items []NodeAct `json:"items"`
 
@@ -7791,6 +7803,9 @@ type ReportKind string
 //
 // Examples: {"items":[]}
 type ReportList struct {
+	// Full The history has reached its limit, so older items may be missing.
+	Full bool `json:"full,omitempty,omitzero"`
+
 	// Items Newest first.
 	Items []Report `json:"items"`
 
@@ -8173,6 +8188,11 @@ type Revision struct {
 	// Rollback Whether you can roll back past this revision. False if the change was too large to keep.
 	Rollback bool `json:"rollback,omitempty,omitzero"`
 
+	// Routine The kind of routine work that the change is, if any: `registration` for a server that comes or goes, and `renewal` for the challenge of a certificate.
+	//
+	// Examples: registration
+	Routine string `json:"routine,omitempty,omitzero"`
+
 	// Scheduled The change created a control that starts later.
 	Scheduled bool `json:"scheduled,omitempty,omitzero"`
 
@@ -8225,6 +8245,9 @@ type RevisionDiff struct {
 //
 // Examples: {"current":17,"items":[{"actor":"0a1b2c3d","actorName":"ci","at":"2026-11-26T10:00:00Z","kind":"config.put","objects":1,"reason":"more capacity in Frankfurt","revision":17,"rollback":true,"seq":42}],"oldest":1}
 type RevisionPage struct {
+	// BeginsAt The time before which revisions have expired. Present only on the last page, and only if some have.
+	BeginsAt time.Time `json:"beginsAt,omitempty,omitzero"`
+
 	// Current The current revision.
 	Current uint64 `json:"current"`
 
