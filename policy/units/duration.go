@@ -30,6 +30,18 @@ func (d Duration) Brief() string {
 	return v.Round(time.Minute).String()
 }
 
+// InDays is like String, but gives two days or more in whole days and hours, such as "85d3h".
+func (d Duration) InDays() string {
+	hours := int(time.Duration(d).Hours())
+	switch {
+	case hours < 48:
+		return d.String()
+	case hours%24 == 0:
+		return fmt.Sprintf("%dd", hours/24)
+	}
+	return fmt.Sprintf("%dd%dh", hours/24, hours%24)
+}
+
 // MarshalText returns the same text as String.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 

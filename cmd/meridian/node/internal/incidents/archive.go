@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// maxSegments and maxBytes limit the archive.
+	// maxSegments limits the segments with one node's periods, so that more voters do not shorten the history. maxBytes
+	// limits the whole archive.
 	maxSegments = 10_000
 	maxBytes    = 16 << 20
 	// evictionGrace is how long after its end a segment is neither evicted nor counted against the limits. That leaves
@@ -123,9 +124,9 @@ func (a *archive) add(segments ...*segment) {
 	}
 }
 
-// evict drops the segments that are older than history.Retention. If the rest exceed the limits, it drops the mildest,
-// and among equally mild ones the oldest. It keeps this node's head, and does nothing unless a segment has changed
-// since the last save.
+// evict drops the segments that are older than history.Retention, unless they have the start of a failure that lasted
+// longer. If the rest exceed the limits, it drops the mildest, and among equally mild ones the oldest. It keeps this node's
+// head, and does nothing unless a segment has changed since the last save.
 func (a *archive) evict(now int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -134,17 +135,23 @@ func (a *archive) evict(now int64) {
 		return
 	}
 
-	var count, size int
+	cutoff := now - int64(history.Retention)
+	lasting := a.verdictsAcross(cutoff)
+	lasted := func(p *period) bool { return p.Kind == kindFailure && lasting[p.Since] }
+
+	size, counts := 0, map[string]int{}
 	byWorth := func(x, y *segment) int { return cmp.Or(cmp.Compare(y.gravity, x.gravity), cmp.Compare(y.end, x.end)) }
 	for _, seg := range slices.SortedFunc(maps.Values(a.segments), byWorth) {
 		if seg.Name == a.ownName || max(now-seg.end, seg.end-now) < evictionGrace {
 			continue
 		}
 
-		if now-seg.end <= int64(history.Retention) {
-			count++
+		if seg.end >= cutoff || slices.ContainsFunc(seg.Periods, lasted) {
 			size += seg.size
-			if count <= maxSegments && size <= maxBytes {
+			if seg.Actions == nil {
+				counts[seg.Node]++
+			}
+			if size <= maxBytes && (seg.Actions != nil || counts[seg.Node] <= maxSegments) {
 				continue
 			}
 			a.forgotten = max(a.forgotten, min(now, seg.end))
@@ -155,6 +162,31 @@ func (a *archive) evict(now int64) {
 		a.unsaved[seg.Name] = true
 		a.changes++
 	}
+}
+
+// verdictsAcross returns the times of the verdicts whose failures began before a time and lasted beyond it. Restarts
+// divide such a failure into several periods. The caller must hold a.mu.
+func (a *archive) verdictsAcross(at int64) map[int64]bool {
+	found := map[int64]bool{}
+	for _, seg := range a.segments {
+		for _, p := range seg.Periods {
+			if p.Kind == kindFailure && p.Since != 0 && p.Since < at && min(p.To, seg.end) >= at {
+				found[p.Since] = true
+			}
+		}
+	}
+	return found
+}
+
+// version returns the version of the named segment, or 0.
+func (a *archive) version(name string) int64 {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	if seg := a.segments[name]; seg != nil {
+		return seg.Version
+	}
+	return 0
 }
 
 // takeUnsaved returns, by name, the segments that have changed since the last call. An evicted segment has the value

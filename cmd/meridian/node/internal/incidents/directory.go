@@ -30,7 +30,7 @@ type version struct {
 // newDirectory returns the directory of a state. It keeps only the pools and the audit log, so that the rest of the
 // state can be freed.
 func newDirectory(whole *policy.State) *directory {
-	s := &policy.State{Pools: whole.Pools, Audit: whole.Audit}
+	s := &policy.State{Pools: whole.Pools, Audit: whole.Audit, AuditKept: whole.AuditKept}
 	s.AuditHead = whole.AuditHead
 
 	former := sync.OnceValue(func() map[string][]version { return formerVersions(s) })
@@ -38,20 +38,26 @@ func newDirectory(whole *policy.State) *directory {
 }
 
 // formerVersions returns the versions that pools and endpoints had before each edit in the audit log. It reads the
-// newest entries, up to maxAuditRead bytes.
+// newest entries, up to maxAuditRead bytes, and those that were kept after their eviction.
 func formerVersions(s *policy.State) map[string][]version {
 	versions := map[string][]version{}
-	total := 0
-	for i := s.Audit.Len() - 1; i >= 0 && total < maxAuditRead; i-- {
-		entry, size := auditEntry(s, i)
-		total += size
-
+	add := func(entry auditlog.Entry) {
 		for _, edit := range entry.Edits {
 			if strings.HasPrefix(edit.Whole(), "pool/") {
 				servers := sync.OnceValue(func() wording.Servers { return serversBefore(edit) })
 				versions[edit.Object] = append(versions[edit.Object], version{entry.Clock, servers})
 			}
 		}
+	}
+
+	total := 0
+	for i := s.Audit.Len() - 1; i >= 0 && total < maxAuditRead; i-- {
+		entry, size := auditEntry(s, i)
+		total += size
+		add(entry)
+	}
+	for _, entry := range slices.Backward(keptEntries(s)) {
+		add(entry)
 	}
 
 	for _, list := range versions {

@@ -94,7 +94,7 @@ func (a *account) endText(s *policy.State, when string) string {
 	var by []string
 	var failing []*failure
 	var last int64
-	for _, c := range controlsIn(s, auditEntries(s, a.From)) {
+	for _, c := range readAudit(s, a.From).controls {
 		if c.Action != policy.Drain || c.Since() < a.From || c.Since() > a.To+skew {
 			continue
 		}

@@ -21,6 +21,8 @@ type story struct {
 	believed  []*period   // the periods that count, with one effect on each service at each moment
 	incidents []*incident // the believed periods, grouped
 
+	logs []*actionLog // in any order
+
 	// reported says for each incident whether it is known to need no further report. It saves Reports the work of
 	// looking again, and is the only field that changes after the merge.
 	reported []atomic.Bool
@@ -34,6 +36,10 @@ func merge(segments []*segment, until map[string]int64) *story {
 	var complete []span // the incidents that release 0.5.0 saw while it was up to date
 	var earlier []span  // when a node of that release was up to date
 	for _, seg := range segments {
+		if seg.Actions != nil {
+			st.logs = append(st.logs, seg.Actions)
+		}
+
 		end := forever
 		if seg.Head != nil {
 			end = max(seg.Head.Until, until[seg.Name])

@@ -25,73 +25,127 @@ const (
 // timeline leaves them out.
 var defaultReason = regexp.MustCompile(`^(Add|Remove|Replace) server [^\s,]+((,| and| with| to) [^\s,]+( more)?)*$`)
 
-// operatorEvents returns the events for the revisions that may have caused the incident, and for what operators did to
-// its services from the first failed probe until its end.
-func (a *account) operatorEvents(s *policy.State) (list []api.IncidentEvent) {
-	entries := auditEntries(s, a.From-changeWindow)
+// operatorEvents returns the events for the revisions that may have caused the incident, and up to limit for what
+// operators did to its services from the first failed probe until its end.
+func (a *account) operatorEvents(s *policy.State, limit int) (list []api.IncidentEvent) {
+	audit := readAudit(s, min(a.From-changeWindow, a.actionSpan().From))
 	changes := a.changes()
 	for _, c := range changes {
 		e := event(a.From, "change", c.Text)
-		i := slices.IndexFunc(entries, func(e auditlog.Entry) bool { return e.Revision == c.Number })
+		i := slices.IndexFunc(audit.entries, func(e auditlog.Entry) bool { return e.Revision == c.Number })
 		if i >= 0 && c.Number != 0 {
-			e = event(entries[i].Clock, "change", cmp.Or(c.Edit, legacyEdit(c.Text)))
+			e = event(audit.entries[i].Clock, "change", cmp.Or(c.Edit, legacyEdit(c.Text)))
 		}
 
 		e.Revision = int64(c.Number)
 		list = append(list, e)
 	}
 
-	from := a.From
-	for _, p := range a.failures {
-		if p.Since >= a.From {
-			from = earliest(from, p.First)
-		}
+	during := a.actionSpan()
+	log := a.actions(audit, a.scope(s))
+	log.Actions = slices.DeleteFunc(log.Actions, func(act action) bool {
+		named := slices.ContainsFunc(changes, func(c revision) bool { return c.Number != 0 && c.Number == act.Revision })
+		return named || act.At < during.From || act.At >= during.To
+	})
+	log.add(nil, limit)
+
+	for _, act := range log.Actions {
+		e := event(act.At, "operator", act.Text, act.Objects...)
+		e.Revision = int64(act.Revision)
+		list = append(list, e)
 	}
-
-	concerns := a.scope(s)
-	controls := controlsIn(s, entries)
-	for _, entry := range entries {
-		named := slices.ContainsFunc(changes, func(c revision) bool {
-			return c.Number != 0 && c.Number == entry.Revision
-		})
-		routine := strings.HasPrefix(entry.Actor, "node/") && entry.Kind != "endpoint.expire"
-		if named || routine || entry.Clock < from || entry.Clock > a.To || entry.Refused != "" {
-			continue
-		}
-
-		verb, objects := actionOf(&entry, controls)
-		if objects = slices.DeleteFunc(objects, func(id string) bool { return !concerns(id) }); len(objects) > 0 {
-			text := wording.Actor(s, entry.Actor) + " " + a.actionText(&entry, verb, objects)
-			if entry.Reason != "" && !defaultReason.MatchString(entry.Reason) {
-				text += ": " + entry.Reason
-			}
-
-			e := event(entry.Clock, "operator", text, objects...)
-			e.Revision = int64(entry.Revision)
-			list = append(list, e)
-		}
+	if n := len(log.Actions); log.Omitted && n > 0 {
+		list = append(list, event(log.Actions[n-1].At, "omitted", "The later changes of whoever made the most are left out"))
 	}
 	return list
 }
 
-// auditEntry returns entry i of the audit log, counted from the oldest that is kept, and its size in bytes.
+// actionsIn returns the actions in a part of the audit log that fall into the incident, and that concern it.
+func (a *account) actionsIn(audit *auditPart, concerns func(id string) bool) (list []action) {
+	for _, entry := range audit.during(a.actionSpan()) {
+		routine := strings.HasPrefix(entry.Actor, "node/") && entry.Kind != "endpoint.expire"
+		if routine || entry.Refused != "" {
+			continue
+		}
+
+		verb, objects := actionOf(&entry, audit.controls)
+		if objects = slices.DeleteFunc(objects, func(id string) bool { return !concerns(id) }); len(objects) == 0 {
+			continue
+		}
+
+		act := action{At: entry.Clock, Seq: entry.Seq, Revision: entry.Revision, Writer: entry.Kind}
+		act.Objects = slices.Clone(objects[:min(len(objects), maxLinked)])
+		if !audit.state.IsJobToken(entry.Actor) {
+			act.Writer += " " + entry.Actor
+		}
+
+		act.Text = wording.Actor(audit.state, entry.Actor) + " " + a.actionText(&entry, verb, objects)
+		if entry.Reason != "" && !defaultReason.MatchString(entry.Reason) {
+			act.Text += ": " + entry.Reason
+		}
+		list = append(list, act)
+	}
+	return list
+}
+
+// An auditPart holds the entries of a state's audit log from some time on.
+type auditPart struct {
+	state    *policy.State
+	entries  []auditlog.Entry          // oldest first
+	controls map[string]policy.Control // see controlsIn
+	next     int64                     // the time from which entries may be lacking
+}
+
+// during returns the entries in a span.
+func (p *auditPart) during(s span) []auditlog.Entry {
+	first := func(at int64) int {
+		return sort.Search(len(p.entries), func(i int) bool { return p.entries[i].Clock >= at })
+	}
+	return p.entries[first(s.From):first(max(s.From, s.To))]
+}
+
+// readAudit returns the entries from a time on, up to maxAuditRead bytes. It includes those that were kept after their
+// eviction.
+func readAudit(s *policy.State, from int64) *auditPart {
+	p := &auditPart{state: s, next: s.Clock}
+	i := sort.Search(s.Audit.Len(), func(i int) bool {
+		e, _ := auditEntry(s, i)
+		return e.Clock >= from
+	})
+	if i == 0 {
+		p.entries = slices.DeleteFunc(keptEntries(s), func(e auditlog.Entry) bool { return e.Clock < from })
+	}
+
+	for total := 0; i < s.Audit.Len(); i++ {
+		e, size := auditEntry(s, i)
+		if total >= maxAuditRead && e.Clock > from {
+			p.next = e.Clock
+			break
+		}
+
+		p.entries = append(p.entries, e)
+		total += size
+	}
+
+	p.controls = controlsIn(s, p.entries)
+	return p
+}
+
+// auditEntry returns entry i of the audit log, counted from its oldest, and its size in bytes.
 func auditEntry(s *policy.State, i int) (auditlog.Entry, int) {
 	stored, _ := s.Audit.Get(auditlog.Key(s.AuditHead.First + uint64(i)))
 	e, _ := stored.Decode() // an unreadable entry stays empty, and so matches no incident
 	return e, len(stored.Entry)
 }
 
-// auditEntries returns the entries of the audit log from a time on, up to maxAuditRead bytes.
-func auditEntries(s *policy.State, from int64) (list []auditlog.Entry) {
-	i := sort.Search(s.Audit.Len(), func(i int) bool {
-		e, _ := auditEntry(s, i)
-		return e.Clock >= from
-	})
-	for total := 0; i < s.Audit.Len() && total < maxAuditRead; i++ {
-		e, size := auditEntry(s, i)
+// keptEntries returns the entries that were kept after their eviction from the audit log, oldest first.
+func keptEntries(s *policy.State) (list []auditlog.Entry) {
+	for _, stored := range s.AuditKept.Refs {
+		e, _ := stored.Decode() // as in auditEntry
 		list = append(list, e)
-		total += size
 	}
+
+	slices.SortFunc(list, func(a, b auditlog.Entry) int { return cmp.Compare(a.Seq, b.Seq) })
 	return list
 }
 

@@ -72,6 +72,7 @@ type Recorder struct {
 	directory  atomic.Pointer[directory] // the cache of directoryOf
 	loggedAt   atomic.Int64              // when logFailure last logged
 	reportAt   atomic.Pointer[time.Time] // until when Reports rests
+	bookmarks  map[string]bookmark       // by incident; only storeActions uses it
 
 	// swapping guards the next three fields. It must be held only for moments, because the publisher takes it.
 	swapping   sync.Mutex
@@ -108,7 +109,7 @@ func (r *Recorder) Run(ctx context.Context) error {
 	r.load()
 	save := timing.Step{Interval: interval, Do: func(context.Context) { r.save() }}
 	tick := timing.Step{Interval: interval, Do: r.suspension.tick}
-	timing.RunSteps(ctx, append(r.Steps(), save, tick, timing.Step{Interval: copyInterval, Do: r.copyStates}))
+	timing.RunSteps(ctx, append(r.Steps(), save, tick, r.actionStep(), timing.Step{Interval: copyInterval, Do: r.copyStates}))
 
 	if r.tracker.until != 0 {
 		r.store(true, 0)

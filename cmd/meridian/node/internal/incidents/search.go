@@ -1,12 +1,14 @@
 package incidents
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -233,7 +235,28 @@ func (r *Recorder) List(ctx context.Context, params api.ListIncidentsParams) api
 		list.Items = list.Items[:params.Limit]
 		list.More = true
 	}
+
+	from := params.Since
+	if n := len(list.Items); list.More && n > 0 {
+		from = list.Items[n-1].Began
+	}
+	list.BeginsAt = r.completeFrom(from, params.Until)
 	return list
+}
+
+// completeFrom returns the time before which incidents may have been deleted, if a search between two times reaches back
+// beyond it. A search without a start is one of the time for which incidents are kept.
+func (r *Recorder) completeFrom(from, until time.Time) time.Time {
+	expired := clockTime(r.now()).Add(-history.Retention)
+	forgotten := clockTime(r.archive.forgottenUpTo())
+
+	if forgotten.After(expired) && from.Before(forgotten) {
+		return forgotten
+	}
+	if oldest := cmp.Or(from, until); !oldest.IsZero() && oldest.Before(expired.Add(-time.Minute)) { // clocks differ
+		return expired
+	}
+	return time.Time{}
 }
 
 // Find returns a list with the incident that has an ID and its details, or an empty list if no node knows it. The

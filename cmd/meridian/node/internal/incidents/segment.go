@@ -21,13 +21,16 @@ const maxSegmentText = 64 << 20
 // it is sealed.
 //
 // Each node has one head segment, which has a Head and the node's open periods. The node replaces it with newer
-// versions under the same name. All other segments hold closed periods.
+// versions under the same name. It does the same with the actions of each incident. All other segments hold closed
+// periods.
 type segment struct {
 	Name    string    `json:"name"`    // unique in the cluster
 	Node    string    `json:"node"`    // the node that recorded the periods
 	Version int64     `json:"version"` // a higher version replaces a lower one
 	Periods []*period `json:"periods,omitempty"`
 	Head    *head     `json:"head,omitempty"` // nil unless this is a head segment
+
+	Actions *actionLog `json:"actions,omitempty"` // of one incident, in place of periods
 
 	data    []byte // the compressed JSON, as it is stored and copied
 	size    int    // how much the segment counts against maxBytes
@@ -141,6 +144,13 @@ func (seg *segment) measure(data []byte) {
 		seg.size += 100 + len(p.Moves)/4 + 8*(len(p.Services)+len(p.Targets)+len(p.Servers)+len(p.Addresses))
 		seg.end = max(seg.end, p.To)
 		seg.gravity = max(seg.gravity, gravity(p.State))
+	}
+
+	if log := seg.Actions; log != nil {
+		seg.end, seg.gravity = log.To, log.Gravity
+		for _, a := range log.Actions {
+			seg.size += 100 + len(a.Text) + 32*len(a.Objects)
+		}
 	}
 
 	seg.size = max(seg.size, len(data))

@@ -205,7 +205,7 @@ func (a *account) notes() (list []string) {
 			}
 		}
 
-		text := fmt.Sprintf("For %s of the time from %s, ", seconds(gaps.length()), a.timeText(gaps[0].From))
+		text := fmt.Sprintf("For %s of the time from %s, ", lengthText(gaps.length()), a.timeText(gaps[0].From))
 		switch {
 		case len(running) > 0:
 			text += "no node was up to date. What is known of that time comes from " + join(sortedSet(running)) +
@@ -249,7 +249,7 @@ func (a *account) stayedText(services []string) string {
 // bound.
 func (a *account) durationText(partial bool) string {
 	began := clockTime(a.From).Format(time.DateTime + " UTC")
-	lasted := seconds(a.elapsed(a.span).length())
+	lasted := lengthText(a.elapsed(a.span).length())
 
 	switch {
 	case a.isOpen():
@@ -280,7 +280,7 @@ func (a *account) effectText(e *phase, moved []string) string {
 
 	details = append(details, moved...)
 
-	lasted := seconds(cmp.Or(e.Lasted, a.elapsed(e.span).length()))
+	lasted := lengthText(cmp.Or(e.Lasted, a.elapsed(e.span).length()))
 	switch {
 	case e.To == forever:
 		lasted += " so far"

@@ -24,23 +24,43 @@ func event(at int64, kind, text string, targets ...string) api.IncidentEvent {
 	}
 }
 
-// timeline returns the events of the incident in order. The state's audit log supplies what operators did. If there are
-// more than maxEvents, one event replaces those in the middle.
+// timeline returns up to maxEvents events of the incident, in order. What operators did has up to half of those, and any
+// that the others leave.
 func (a *account) timeline(s *policy.State) []api.IncidentEvent {
-	list := slices.Concat(a.operatorEvents(s), a.nodeEvents(), a.failureEvents(), a.effectEvents(), a.answerEvents())
-	list = append(list, a.failoverEvents(s)...)
+	const reserved = maxNamed + 2 // for the suspect revisions, the note on omitted actions, and the end
+
+	list := slices.Concat(a.nodeEvents(), a.failureEvents(), a.effectEvents(), a.answerEvents(), a.failoverEvents(s))
+	list = append(a.operatorEvents(s, max(maxEvents/2, maxEvents-len(list)-reserved)), list...)
 	slices.SortStableFunc(list, func(x, y api.IncidentEvent) int { return x.At.Compare(y.At) })
 	if !a.isOpen() && !a.isCut() {
 		list = a.withEnd(s, list)
 	}
+	return withoutMiddle(list)
+}
 
-	if len(list) > maxEvents {
-		from := maxEvents / 2
-		to := len(list) - maxEvents/2 + 1
-		omitted := event(nanos(list[from].At), "omitted", fmt.Sprintf("%d events are left out", to-from))
-		list = slices.Replace(list, from, to, omitted)
+// withoutMiddle shortens sorted events to maxEvents. One event replaces those in the middle, apart from operators' actions.
+func withoutMiddle(list []api.IncidentEvent) (short []api.IncidentEvent) {
+	if len(list) <= maxEvents {
+		return list
 	}
-	return list
+
+	var others []int
+	for i, e := range list {
+		if e.Kind != "operator" && e.Kind != "omitted" {
+			others = append(others, i)
+		}
+	}
+
+	n := len(list) - maxEvents + 1
+	left := others[(len(others)-n+1)/2:][:n]
+	for i, e := range list {
+		if i == left[0] {
+			short = append(short, event(nanos(e.At), "omitted", fmt.Sprintf("%d events are left out", n)))
+		} else if _, isLeft := slices.BinarySearch(left, i); !isLeft {
+			short = append(short, e)
+		}
+	}
+	return short
 }
 
 // withEnd adds the end of the incident to its sorted events. If nothing was repaired, the end comes after all that happened

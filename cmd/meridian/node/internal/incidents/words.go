@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // stateText says that services were in a state, as in "www.example.com was down".
@@ -91,6 +92,9 @@ func capitalize(text string) string {
 
 // seconds formats a duration in nanoseconds, rounded to seconds.
 func seconds(d int64) string { return time.Duration(d).Round(time.Second).String() }
+
+// lengthText is like seconds, but for people: it counts a long time in days.
+func lengthText(d int64) string { return units.Duration(time.Duration(d).Round(time.Second)).InDays() }
 
 // sentence ends a text with a full stop.
 func sentence(text string) string { return strings.TrimSuffix(text, ".") + "." }

@@ -242,6 +242,7 @@ func (w *world) pass(seconds int) {
 	for _, r := range w.nodes {
 		r.copySegments(w.Context(), copyTimeout)
 		r.copyStates(w.Context())
+		r.storeActions()
 		r.save()
 	}
 }
