@@ -199,8 +199,9 @@ func (s *server) ListNodeAudit(c *gin.Context) {
 		return
 	}
 
+	full := len(acts) >= auditlog.MaxLocalEntries
 	acts, more := firstMatches(acts, f.limit, nil)
-	list := api.NodeAudit{Items: []api.NodeAct{}, More: more}
+	list := api.NodeAudit{Items: []api.NodeAct{}, More: more, Full: full}
 	for _, a := range acts {
 		list.Items = append(list.Items, api.NodeAct{
 			At: a.At.Truncate(time.Millisecond), Kind: api.NodeActKind(a.Kind), Actor: a.Actor, ActorName: s.actorName(a.Actor),

@@ -147,9 +147,15 @@ func (s *server) ListDrafts(c *gin.Context) {
 
 	state := s.cfg.Node.State()
 	list := api.DraftList{Items: []api.Draft{}}
+	closed := 0
 	for _, v := range state.Drafts.All {
 		list.Items = append(list.Items, s.renderDraft(v))
+		if v.Closed != "" {
+			closed++
+		}
 	}
+
+	list.Full = !f.open && closed >= policy.MaxClosedDrafts
 	slices.SortFunc(list.Items, func(a, b api.Draft) int { return b.CreatedAt.Compare(a.CreatedAt) })
 	list.Items, list.More = firstMatches(list.Items, f.limit, func(v *api.Draft) bool { return !f.open || v.State == "open" })
 

@@ -41,7 +41,7 @@ func (s *server) ListReports(c *gin.Context) {
 		return f.wantsKindOf(v) && (!f.measured || v.Reached > 0) && wanted(v.Plan)
 	})
 
-	list := api.ReportList{Items: []api.Report{}, More: more}
+	list := api.ReportList{Items: []api.Report{}, More: more, Full: state.Reports.Len() >= policy.MaxReports}
 	for i := range all {
 		practice := isPractice(state, &all[i])
 		all[i].Checks = nil

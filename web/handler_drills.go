@@ -77,8 +77,12 @@ func (s *server) ListDrills(c *gin.Context) {
 
 	state := s.cfg.Node.State()
 	var all []policy.Drill
+	ended := 0
 	for _, r := range state.Drills.All {
 		all = append(all, r)
+		if r.Ended() {
+			ended++
+		}
 	}
 
 	slices.SortFunc(all, func(a, b policy.Drill) int {
@@ -93,7 +97,8 @@ func (s *server) ListDrills(c *gin.Context) {
 	list := struct {
 		Items []drillResponse `json:"items"`
 		More  bool            `json:"more,omitempty"`
-	}{[]drillResponse{}, more}
+		Full  bool            `json:"full,omitempty"`
+	}{[]drillResponse{}, more, !f.open && ended >= policy.MaxDrillRuns}
 	for i := range all {
 		item := s.renderDrill(state, &all[i])
 		if f.brief {

@@ -9,6 +9,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -34,6 +35,10 @@ func (s *server) ListRevisions(c *gin.Context, params api.ListRevisionsParams) {
 		default:
 			page.Items = append(page.Items, s.renderRevision(state, e, after))
 		}
+
+		if e.Seq == state.AuditHead.First && e.Seq > 1 {
+			page.BeginsAt = clockTime(e.Clock)
+		}
 		return true
 	})
 	if err != nil {
@@ -55,6 +60,7 @@ func oldestRevision(state *policy.State) uint64 {
 
 // renderRevision converts the audit entry that created a revision to its API form.
 func (s *server) renderRevision(state *policy.State, e auditlog.Entry, after map[string]json.RawMessage) api.Revision {
+	routine := routineOf(state, e, after)
 	e, after = auditedits.ByPool(e, after)
 	summary := s.summarizeEntry(state, e, after)
 	return api.Revision{
@@ -62,7 +68,7 @@ func (s *server) renderRevision(state *policy.State, e auditlog.Entry, after map
 		Reason: summary.reason, Objects: max(len(e.Edits), e.Omitted), Rollback: e.Omitted == 0, Seq: e.Seq,
 		Undo:       e.Revision > oldestRevision(state) && slices.ContainsFunc(e.Edits, change.Undoable),
 		ObjectName: summary.objectName, Action: summary.action, Target: summary.target, Scheduled: summary.scheduled, Practice: summary.practice,
-		Summary: auditedits.Summarize(e, after),
+		Summary: auditedits.Summarize(e, after), Routine: routine,
 	}
 }
 
@@ -75,6 +81,11 @@ func (s *server) GetRevision(c *gin.Context, rev api.RevisionPath, params api.Ge
 	}
 	if diff.From > diff.To {
 		diff.From, diff.To = diff.To, diff.From
+	}
+
+	if oldest := oldestRevision(state); state.AuditHead != nil && diff.From < oldest && diff.To <= state.Revision {
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "cannot compare with revision %d; the oldest available is %d (older changes have expired, or one was too large to keep)", diff.From, oldest))
+		return
 	}
 
 	to, err := change.AtRevision(state, diff.To)

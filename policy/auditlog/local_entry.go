@@ -19,3 +19,6 @@ const (
 	LocalBreakGlass = "break-glass"
 	LocalBackup     = "backup"
 )
+
+// MaxLocalEntries is how many entries of a node's own audit log are listed.
+const MaxLocalEntries = 1000

@@ -407,6 +407,7 @@ This log is not replicated. Choose the node with --addr.`,
 					}
 				}
 
+				cli.PrintFull(out, list.Full, "entries")
 				if len(list.Items) == 0 {
 					fmt.Fprintln(out, "This node's audit log is empty.")
 				}

@@ -53,6 +53,7 @@ func draftListCommand(g *cli.GlobalFlags) *cobra.Command {
 					rows = append(rows, []string{v.Id, cli.FormatTime(v.CreatedAt), cmp.Or(v.AuthorName, v.Author, "-"), draftStateText(v), reviewsText(v), v.Title})
 				}
 				cli.PrintTable(out, []string{"ID", "MADE", "BY", "STATE", "REVIEWS", "TITLE"}, rows)
+				cli.PrintFull(out, list.Full, "drafts")
 			})
 		},
 	}

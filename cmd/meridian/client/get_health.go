@@ -91,7 +91,7 @@ func printHealthNotes(w io.Writer, h api.EndpointHealth) {
 
 	if r := h.Resolved; r.Name != "" {
 		if len(r.Addresses) > 0 {
-			fmt.Fprintf(w, "\n%s resolves to %s (since %s, TTL up to %d s)\n", r.Name, strings.Join(r.Addresses, ", "), r.Since.UTC().Format("Jan 2 15:04:05Z"), r.Ttl)
+			fmt.Fprintf(w, "\n%s resolves to %s (since %s, TTL up to %d s)\n", r.Name, strings.Join(r.Addresses, ", "), cli.FormatDay(r.Since, "15:04:05Z"), r.Ttl)
 		} else if r.Problem == "" {
 			fmt.Fprintf(w, "\n%s is not resolved yet\n", r.Name)
 		}

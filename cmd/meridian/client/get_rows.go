@@ -195,7 +195,7 @@ var statusKinds = []resourceKind{
 		rows: rowPerItem(func(h api.EndpointHealth) []string {
 			since := "-"
 			if at := cmp.Or(h.DrainedSince, h.DegradedSince, h.Since); !at.IsZero() {
-				since = at.UTC().Format("Jan 2 15:04:05Z")
+				since = cli.FormatDay(at, "15:04:05Z")
 			}
 			return []string{policy.EndpointPath(h.Endpoint), cli.OrDash(h.Region), measuredStatusText(h), string(h.Effective), circuitsText(h), agreementText(h), since, cli.OrDash(strings.Join(h.Controls, ",")), cli.OrDash(strings.Join(h.Addresses, ","))}
 		}),
@@ -242,7 +242,7 @@ var controlHeading = []string{"ID", "ACTION", "TARGET", "STATE", "BY", "SINCE", 
 func controlRow(v api.Control) []string {
 	until := "lifted"
 	if !v.ExpiresAt.IsZero() {
-		until = v.ExpiresAt.UTC().Format("Jan 2 15:04Z")
+		until = cli.FormatDay(v.ExpiresAt, "15:04Z")
 	}
 
 	state := string(v.Window.State)
@@ -281,7 +281,7 @@ func controlRow(v api.Control) []string {
 	if len(v.Also) > 0 {
 		target += fmt.Sprintf(" (+%d)", len(v.Also))
 	}
-	return []string{v.Id, v.Action, target, state, cmp.Or(v.ActorName, v.Actor), v.CreatedAt.UTC().Format("Jan 2 15:04Z"), until, v.Reason}
+	return []string{v.Id, v.Action, target, state, cmp.Or(v.ActorName, v.Actor), cli.FormatDay(v.CreatedAt, "15:04Z"), until, v.Reason}
 }
 
 // ruleRequirementsText lists what a safety rule requires.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -100,18 +101,26 @@ func printIncidents(out io.Writer, list api.IncidentList) {
 	if list.More {
 		fmt.Fprintln(out, "There are older ones; use --until or --limit.")
 	}
+	if !list.BeginsAt.IsZero() {
+		fmt.Fprintf(out, "The history is complete only from %s. Older incidents may be missing.\n", cli.FormatTime(list.BeginsAt))
+	}
 	printMissingRecords(out, list.Missing)
 }
 
 // lastedText says how long an incident lasted, or has lasted so far.
 func lastedText(v api.Incident) string {
+	lasted := v.Duration
+	if d, err := time.ParseDuration(lasted); err == nil {
+		lasted = units.Duration(d).InDays()
+	}
+
 	switch {
 	case v.Ended.IsZero():
-		return v.Duration + ", ongoing"
+		return lasted + ", ongoing"
 	case v.Partial:
-		return "at least " + v.Duration
+		return "at least " + lasted
 	}
-	return v.Duration
+	return lasted
 }
 
 // printMissingRecords names the nodes that could not be asked for their history, if there are any.

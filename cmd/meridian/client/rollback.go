@@ -68,7 +68,7 @@ func undoCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "undo REVISION",
 		Short: "Revert one revision and keep later changes",
 		Long: `Revert one revision's changes to the configuration and zones, and keep all later changes.
-Find the revision with meridian history.
+Find the revision with meridian history, or with meridian audit --actor or --object.
 
 This fails if a later revision changed the same object, unless it only changed other
 endpoints of a pool. Undo that revision first, or use meridian rollback. To end a drain or

@@ -197,7 +197,7 @@ func printProblem(w io.Writer, p api.StatusProblem, base string) {
 		fmt.Fprintf(w, "Affects %s. ", cli.ShortListOf(names, p.ServiceCount))
 	}
 	if !p.Since.IsZero() && p.Control == "" {
-		fmt.Fprintf(w, "Since %s. ", p.Since.UTC().Format("Jan 2 15:04:05Z"))
+		fmt.Fprintf(w, "Since %s. ", cli.FormatDay(p.Since, "15:04:05Z"))
 	}
 
 	if base == "" { // a Unix socket has no URL for a browser

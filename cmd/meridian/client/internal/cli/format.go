@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -69,6 +70,22 @@ func FormatFloat(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) 
 
 // FormatTime formats a time in UTC, to the second.
 func FormatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
+
+// FormatDay formats a time in UTC as its day and the given layout of a clock, such as "15:04Z". It adds the year unless
+// that is the present one.
+func FormatDay(t time.Time, clock string) string {
+	if t.UTC().Year() != time.Now().UTC().Year() {
+		return t.UTC().Format("Jan 2 2006 " + clock)
+	}
+	return t.UTC().Format("Jan 2 " + clock)
+}
+
+// PrintFull says that a list may have lost its oldest items, if it is full.
+func PrintFull(w io.Writer, full bool, items string) {
+	if full {
+		fmt.Fprintf(w, "Older %s may be missing, because their number has reached its limit.\n", items)
+	}
+}
 
 // FormatTimeOrDash is like FormatTime, but returns "-" for the zero time.
 func FormatTimeOrDash(t time.Time) string {

@@ -68,6 +68,7 @@ func failoverListCommand(g *cli.GlobalFlags) *cobra.Command {
 					rows = append(rows, []string{r.Id, r.Plan.Name, cli.FormatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor), string(r.Phase), r.Reason})
 				}
 				cli.PrintTable(out, []string{"ID", "PLAN", "STARTED", "BY", "PHASE", "REASON"}, rows)
+				cli.PrintFull(out, list.Full, "runs")
 			})
 		},
 	}

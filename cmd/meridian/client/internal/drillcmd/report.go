@@ -4,7 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,7 +23,8 @@ import (
 var reportMediaTypes = map[string]string{"markdown": "text/markdown", "html": "text/html", "junit": "application/xml"}
 
 func drillReportCommand(g *cli.GlobalFlags) *cobra.Command {
-	var as string
+	var as, kind, plan string
+	var limit int
 	c := &cobra.Command{
 		Use:   "report [ID]",
 		Short: "Show a finished drill's report, or list all reports",
@@ -28,11 +33,14 @@ chart of the steps. With --as junit, print JUnit XML, which CI systems show as t
 
 Without an ID, list all reports with their expected and achieved recovery times, which are
 for new connections. Both forms support -o json.`,
-		Example: "  meridian drill report\n  meridian drill report d17\n  meridian drill report d17 --as html > report.html\n  meridian drill report d17 --as junit > drill.xml",
+		Example: "  meridian drill report\n  meridian drill report --kind drill -n 10\n  meridian drill report d17\n  meridian drill report d17 --as html > report.html\n  meridian drill report d17 --as junit > drill.xml",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) { return conn.ListReports(ctx) }, printDrillReports)
+				return listReports(cmd, g, kind, plan, limit)
+			}
+			if slices.ContainsFunc([]string{"kind", "plan", "limit"}, cmd.Flags().Changed) {
+				return fmt.Errorf("--kind, --plan and --limit filter the list; leave them out to read %s", args[0])
 			}
 
 			media, ok := reportMediaTypes[as]
@@ -65,7 +73,25 @@ for new connections. Both forms support -o json.`,
 	}
 
 	c.Flags().StringVar(&as, "as", "markdown", "report format: markdown, html or junit")
+	c.Flags().StringVar(&kind, "kind", "", "list only reports of this kind: drill or failover")
+	c.Flags().StringVar(&plan, "plan", "", "list only the reports of this plan")
+	c.Flags().IntVarP(&limit, "limit", "n", 0, "list only this many of the newest reports")
 	return c
+}
+
+// listReports prints the reports that match the filters. A zero value matches all.
+func listReports(cmd *cobra.Command, g *cli.GlobalFlags, kind, plan string, limit int) error {
+	query := url.Values{"kind": {kind}, "plan": {plan}, "limit": {strconv.Itoa(limit)}}
+	maps.DeleteFunc(query, func(name string, _ []string) bool { return !cmd.Flags().Changed(name) })
+
+	filter := func(_ context.Context, req *http.Request) error {
+		req.URL.RawQuery = query.Encode()
+		return nil
+	}
+	list := func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+		return conn.ListReports(ctx, filter)
+	}
+	return cli.CallAndPrint(cmd, g, list, printDrillReports)
 }
 
 func printDrillReports(out io.Writer, list api.ReportList) {
@@ -94,6 +120,12 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 		rows = append(rows, []string{v.Id, cli.OrDash(v.Plan), cli.FormatTime(v.At.Ended), MarkPractice(v.Result, v.Practice), cli.OrDash(v.Code), cli.OrDash(v.Rto), achieved, met})
 	}
 	cli.PrintTable(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "MET"}, rows)
+
+	if list.More {
+		fmt.Fprintln(out, "There are older ones; use --limit.")
+	} else {
+		cli.PrintFull(out, list.Full, "reports")
+	}
 }
 
 // recoveryText returns a report's recovery time rounded for reading, or "" if it was not measured.

@@ -35,6 +35,7 @@ func drillListCommand(g *cli.GlobalFlags) *cobra.Command {
 					})
 				}
 				cli.PrintTable(out, []string{"ID", "PLAN", "MADE", "BY", "PHASE", "CODE", "RECOVERY", "TARGET"}, rows)
+				cli.PrintFull(out, list.Full, "runs")
 			})
 		},
 	}

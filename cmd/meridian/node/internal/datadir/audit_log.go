@@ -16,7 +16,7 @@ import (
 
 const (
 	maxAuditBytes   = 1 << 20 // bytes; one rotated file is kept as well
-	maxAuditEntries = 1000
+	maxAuditEntries = auditlog.MaxLocalEntries
 
 	auditTimeout    = time.Second // for one entry to reach the disk
 	maxOverdueNotes = 100         // entries that wait in memory for a hanging disk

@@ -46,6 +46,7 @@ export default function History() {
             <Group justify="space-between">
               {before ? <Anchor component="button" size="sm" onClick={() => void navigate({ search: { q } })}>Newest</Anchor> : <span />}
               {b.next && <Anchor component="button" size="sm" onClick={() => void navigate({ search: { q, before: String(b.next) } })}>Older than {b.next}</Anchor>}
+              {b.beginsAt && <Text size="sm" c="dimmed">Revisions before <Time at={b.beginsAt} full /> have expired.</Text>}
             </Group>
           </Stack>
         )}

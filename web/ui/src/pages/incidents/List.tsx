@@ -123,6 +123,11 @@ export function List() {
             <Text size="sm" c="dimmed">
               {body.items.length === 0 && 'No matching incidents are on record. '}
               {body.more && 'There are older ones; choose earlier days. '}
+              {body.beginsAt && (
+                <>
+                  Incidents before <Time at={body.beginsAt} full /> may be missing.{' '}
+                </>
+              )}
               {body.missing && notAsked(body.missing)}
             </Text>
           </>
