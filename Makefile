@@ -326,7 +326,7 @@ bench-memory: ## five shapes of configuration grown until a node with 1 GiB refu
 	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchMemory -timeout 90m ./cmd/meridian/test/bench
 
 DAYS ?= 365
-bench-age: ## the cost of a start and a write on three nodes, over DAYS of deployments and autoscaling; DAYS=30 takes three minutes
+bench-age: ## the cost of a start and a write on three nodes, over DAYS of deployments and autoscaling, and what remains in their lists; DAYS=30 takes three minutes
 	MERIDIAN_BENCH_DAYS=$(DAYS) $(GO) test -count 1 -v -run 'TestAge$$' -timeout 0 ./cmd/meridian/test/bench
 
 bench-drills: ## the recovery time of an outage drill beside that of the real outage, for three monitors; takes two minutes

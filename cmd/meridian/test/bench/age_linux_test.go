@@ -20,14 +20,18 @@ const (
 	replacedPerDay = 100 // each with a registration, a drain and a deregistration
 	deployedPerDay = 50  // each with a token, a drain and its end
 	writesPerDay   = 3 * (replacedPerDay + deployedPerDay)
+	notedPerDay    = 10 // deployments that also write a record with their token, on the days that pass in batches
+	firstWeek      = 7  // days on which a person writes a record
 	maxWriters     = 10 // at once, between samples
+
+	personName = "anna" // of the person's token
 
 	maxStartRatio = 5
 	maxWriteRatio = 2
 )
 
 // TestAge ages three nodes by MERIDIAN_BENCH_DAYS of deployments and autoscaling, and checks that starts and writes stay
-// cheap. `make bench-age` runs it.
+// cheap, that lists stay short, and that the audit log keeps a person's changes. `make bench-age` runs it.
 //
 // To save time, the days between samples send their writes in batches, unless MERIDIAN_BENCH_BATCH is 0.
 func TestAge(t *testing.T) {
@@ -44,8 +48,14 @@ func TestAge(t *testing.T) {
 		pass = func(day int) { f.Must(f.passDay(day, maxWriters)) }
 	}
 
+	var person deployToken
+	f.Must(f.send(http.MethodPost, "/tokens", object{"name": personName, "role": "editor"}, &person))
+
 	for day := range days {
 		age := day + 1
+		if age <= firstWeek {
+			f.Must(f.note(person.Token, -age))
+		}
 		if age != days && !slices.Contains([]int{30, 90, 180}, age) {
 			pass(day)
 			continue
@@ -54,6 +64,62 @@ func TestAge(t *testing.T) {
 		t.Run(fmt.Sprint(age, "-days"), func(t *testing.T) { f.compareWithNew(t, day) })
 		t.Logf("%d days took %v", age, time.Since(began).Round(time.Second))
 	}
+
+	var audit struct {
+		Items []struct{}
+		First int
+	}
+	f.Must(f.send(http.MethodGet, "/audit?actor="+personName, nil, &audit))
+	t.Logf("the audit log has evicted %d entries", audit.First-1)
+	if got, want := len(audit.Items), min(days, firstWeek); got != want {
+		t.Errorf("the audit log has %d of the person's changes, want %d", got, want)
+	}
+}
+
+// liveLists are the routes that list what is there now, as opposed to a history.
+var liveLists = []string{"/controls", "/servers", "/targets", "/health", "/pool-health", "/pools/web", "/sources", "/load", "/status", "/tokens"}
+
+// listLengths returns the length of each list in the responses of liveLists. It counts neither the person's token nor
+// expired ones, which stay listed for a time that the benchmark does not let pass.
+func (f *fleet) listLengths() map[string]int {
+	lengths := map[string]int{}
+	var count func(at string, v any)
+	count = func(at string, v any) {
+		switch v := v.(type) {
+		case map[string]any:
+			for key, field := range v {
+				count(at+" "+key, field)
+			}
+		case []any:
+			lengths[at] = len(slices.DeleteFunc(v, func(item any) bool {
+				fields, _ := item.(map[string]any)
+				return fields["expired"] == true || fields["name"] == personName
+			}))
+		}
+	}
+
+	for _, path := range liveLists {
+		var body any
+		f.Must(f.send(http.MethodGet, path, nil, &body))
+		count(path, body)
+	}
+	return lengths
+}
+
+// compareLists checks that no list is longer than that of a new cluster with as many servers.
+func (f *fleet) compareLists(fresh *fleet) {
+	f.awaitDrainsEnded()
+	fresh.awaitDrainsEnded()
+
+	awaitSlowly(f.T, 2*time.Minute, "lists as short as a new cluster's", func() (err error) {
+		want := fresh.listLengths()
+		for list, n := range f.listLengths() {
+			if n > want[list] {
+				err = errors.Join(err, fmt.Errorf("%s has %d items, want %d", list, n, want[list]))
+			}
+		}
+		return err
+	})
 }
 
 // compareWithNew passes one day, and compares the cost of its writes and of a start with those of a new cluster. Both
@@ -78,6 +144,7 @@ func (f *fleet) compareWithNew(t *testing.T, day int) {
 		return fresh.passDay(0, 1)
 	})
 	f.Must(both.Wait())
+	f.compareLists(fresh)
 
 	// The starts come last, because they clear whatever has grown in memory.
 	memory, disk := residentBytes(f.Nodes[0].Cmd.Process.Pid), directorySize(f.Nodes[0].DataDir)
@@ -102,6 +169,7 @@ type fleet struct {
 // deployToken is the token of one deployment.
 type deployToken struct {
 	ID      string
+	Token   string
 	expires time.Time
 }
 
@@ -148,7 +216,7 @@ func serverPath(n int) string { return "/pools/web/endpoints/" + serverName(n) }
 // serverEndpoint returns the endpoint of server n.
 func serverEndpoint(n int) object {
 	return object{
-		"name": serverName(n), "owner": "autoscaler", "address": fmt.Sprintf("127.%d.%d.%d", 20+n>>16, byte(n>>8), byte(n)),
+		"name": serverName(n), "owner": "autoscaler", "removeAfter": "10m", "address": fmt.Sprintf("127.%d.%d.%d", 20+n>>16, byte(n>>8), byte(n)),
 		"labels": object{"type": "m7g.large", "image": "web-2026-11-03-1", "group": "web-production"},
 	}
 }
@@ -187,17 +255,30 @@ func (f *fleet) createToken(number int) error {
 	return f.send(http.MethodPost, "/tokens", object{"name": fmt.Sprint("deploy-", number), "role": "editor", "expiresIn": "1m"}, token)
 }
 
-// deploy creates a token, drains a server, and puts it back.
+// as returns the cluster, for requests with a token.
+func (f *fleet) as(token string) *installation {
+	return &installation{Cluster: f.Cluster, token: token}
+}
+
+// note writes a number into a record, with a token. People and deployments thus make the same kind of change.
+func (f *fleet) note(token string, number int) error {
+	name := "note." + f.Zone
+	record := object{"name": name, "type": "TXT", "ttl": 60, "records": []string{fmt.Sprintf(`"%d"`, number)}}
+	return f.as(token).send(http.MethodPut, "/zones/"+f.Zone+"/rrsets/"+name+"/TXT", record, nil)
+}
+
+// deploy creates a token, and with it drains a server and puts it back.
 func (f *fleet) deploy(number, server int) error {
 	if err := f.createToken(number); err != nil {
 		return err
 	}
 
+	job := f.as(f.tokens[number%len(f.tokens)].Token)
 	var drain struct{ ID string }
-	if err := f.send(http.MethodPost, "/controls", serverDrain(server, "deployment"), &drain); err != nil {
+	if err := job.send(http.MethodPost, "/controls", serverDrain(server, "deployment"), &drain); err != nil {
 		return err
 	}
-	return f.send(http.MethodDelete, "/controls/"+drain.ID, nil, nil)
+	return job.send(http.MethodDelete, "/controls/"+drain.ID, nil, nil)
 }
 
 // passDay makes a day's writes. It replaces the oldest servers, and deploys to others.
@@ -215,14 +296,20 @@ func (f *fleet) passDay(day, writers int) error {
 	return all.Wait()
 }
 
-// passDayInBatches is like passDay, but sends all except the tokens in a few batches.
+// passDayInBatches is like passDay, but sends all except the tokens and their records in a few batches.
 func (f *fleet) passDayInBatches(day int) {
 	const rounds = 5
 
 	var tokens errgroup.Group
 	tokens.SetLimit(maxWriters)
 	for i := range deployedPerDay {
-		tokens.Go(func() error { return f.createToken(day*deployedPerDay + i) })
+		tokens.Go(func() error {
+			number := day*deployedPerDay + i
+			if err := f.createToken(number); err != nil || i >= notedPerDay {
+				return err
+			}
+			return f.note(f.tokens[number%len(f.tokens)].Token, number)
+		})
 	}
 	f.Must(tokens.Wait())
 

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -37,6 +38,8 @@ type installation struct {
 	observed    atomic.Int64 // accepted batches of observations
 	badAnswers  atomic.Int64 // of the clients' queries
 	loadsPaused atomic.Bool
+
+	token string // of its requests; "" for the admin's
 }
 
 // object is a JSON object.
@@ -153,7 +156,7 @@ func (in *installation) exchange(method, path, key string, body []byte) (int, []
 		return 0, nil, err
 	}
 
-	req.Header.Set("Authorization", "Bearer "+harness.AdminToken)
+	req.Header.Set("Authorization", "Bearer "+cmp.Or(in.token, harness.AdminToken))
 	req.Header.Set("Content-Type", "application/json")
 	if method != http.MethodGet {
 		req.Header.Set("Idempotency-Key", key)
