@@ -93,6 +93,11 @@ func printRecoveryStatus(out io.Writer, cfg *node.Config, r *node.Recovery) stri
 	edges := 0
 	for _, m := range r.Others() {
 		switch {
+		case r.NeedsToken(m.ID):
+			fmt.Fprintf(out, "%s missed the last rekey, so it can rejoin only if you start it with a new token in MERIDIAN_TOKEN.\n", m.Node)
+			if !m.Edge && !m.Answers {
+				lost = append(lost, m.Node)
+			}
 		case m.Edge && m.Answers:
 			edges++
 		case m.Edge:

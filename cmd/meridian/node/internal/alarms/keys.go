@@ -15,14 +15,17 @@ import (
 const slowRekey = 5 * time.Minute
 
 // AddRekey reports a running rekey, or the members that have missed the last one. clock is the state's clock.
-func AddRekey(s *policy.State, clock int64, a *policy.Alarms) {
+func AddRekey(s *policy.State, clock int64, members []policy.MemberStatus, a *policy.Alarms) {
+	r := s.Cluster.Rekey
+
 	var pending []string
 	for _, m := range s.RekeyPending() {
-		pending = append(pending, m.Node)
+		if r.Running() || !hasJustJoined(s, m.ID, members) {
+			pending = append(pending, m.Node)
+		}
 	}
 	slices.Sort(pending)
 
-	r := s.Cluster.Rekey
 	if !r.Running() {
 		if len(pending) > 0 {
 			alarm.RekeyMissed.Raise(a, "%s missed the last rekey, and will get the new keys on returning; remove any member that may be in other hands, as in meridian cluster remove %s", message.List(pending, maxLabels), pending[0])
@@ -40,6 +43,13 @@ func AddRekey(s *policy.State, clock int64, a *policy.Alarms) {
 		return
 	}
 	alarm.RekeyRunning.Raise(a, "a rekey is replacing the cluster's keys, and %s", step)
+}
+
+// hasJustJoined reports whether a running member has a key from after the last rekey, and has yet to report any progress.
+func hasJustJoined(s *policy.State, id string, members []policy.MemberStatus) bool {
+	key := s.Cluster.MemberKeys[id]
+	runs := slices.ContainsFunc(members, func(m policy.MemberStatus) bool { return m.ID == id && !m.Silent })
+	return runs && key.Generation == s.Cluster.Generation() && key.Holds == "" && key.Uses == ""
 }
 
 // AddRemovedCallers warns of removed members that have called lately. It allows each some time to learn of its removal.

@@ -20,7 +20,7 @@ func TestRekeyAlarms(t *testing.T) {
 		s.Cluster.Rekey = &r
 
 		var a policy.Alarms
-		AddRekey(s, now, &a)
+		AddRekey(s, now, nil, &a)
 		if got := a.All(); len(got) != 1 || got[0].Code != want {
 			t.Errorf("alarms = %v, want %s", got, want)
 		}
@@ -44,6 +44,32 @@ func TestRemovedCallerAlarm(t *testing.T) {
 		AddRemovedCallers(s, now.UnixNano(), []peer.RemovedCaller{{ID: "m1", At: now.Add(-c.called)}}, &a)
 		if got := a.All(); len(got) != c.want {
 			t.Errorf("removed %v ago, called %v ago: alarms = %v, want %d", c.removed, c.called, got, c.want)
+		}
+	}
+}
+
+func TestNewMemberHasMissedNoRekey(t *testing.T) {
+	for name, c := range map[string]struct {
+		key    policy.MemberKey
+		silent bool
+		want   int
+	}{
+		"it has just joined":    {policy.MemberKey{Generation: 2}, false, 0},
+		"it is off":             {policy.MemberKey{Generation: 2}, true, 1},
+		"it has its former key": {policy.MemberKey{Generation: 1}, false, 1},
+		"it has not switched":   {policy.MemberKey{Generation: 2, Uses: "old"}, false, 1},
+	} {
+		m := policy.Member{ID: "m1", Node: "e1"}
+		s := policy.NewState()
+		s.Members.Set(m.ID, m)
+		s.Cluster.CA = []byte("new")
+		s.Cluster.Rekey = &policy.Rekey{Generation: 2, Step: policy.RekeyDone}
+		s.Cluster.MemberKeys = map[string]policy.MemberKey{m.ID: c.key}
+
+		var a policy.Alarms
+		AddRekey(s, 0, []policy.MemberStatus{{Member: m, Silent: c.silent}}, &a)
+		if got := a.All(); len(got) != c.want {
+			t.Errorf("%s: alarms = %v, want %d", name, got, c.want)
 		}
 	}
 }

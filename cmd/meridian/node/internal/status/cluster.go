@@ -274,7 +274,7 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 	split.AddAlarms(s, c.Leader, found.replies, &c.Amiss)
 	pathmtu.AddAlarm(found.replies, svc.Peers.Silence, &c.Amiss)
 	svc.Members.AddSplitAlarms(&c.Amiss)
-	alarms.AddRekey(s, svc.Clock.Now(s), &c.Amiss)
+	alarms.AddRekey(s, svc.Clock.Now(s), c.Members, &c.Amiss)
 	svc.Admission.AddAlarm(&c.Amiss)
 	alarms.AddSecondaryZones(s, &c.Amiss)
 	transfers.AddExpiredSignatures(s, svc.DNS.SigningTime(), &c.Amiss)
