@@ -18,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/resolver"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/memlimit"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
@@ -100,7 +101,7 @@ current binary and configuration file, and takes over once it is serving.`,
 			arrangeClockCheck(log, cfg)
 
 			resolver.Install()
-			memory := availableMemory(os.DirFS("/"))
+			memory := memlimit.Available()
 			heapCtx, stopHeap := context.WithCancel(cmd.Context())
 			defer stopHeap()
 

@@ -124,8 +124,8 @@ var (
 		Remedy:  "[Finish the upgrade](/docs/operate/upgrade).",
 	})
 	MemoryLow = declare(Kind{
-		Code: "memory-low", Severity: warning,
-		Meaning: "The configuration and zones nearly fill the memory of the smallest node.",
+		Code: "memory-low", Severity: warning, Audience: Receivers,
+		Meaning: "The configuration and zones nearly fill the memory of the smallest node, so additions are refused, or soon will be.",
 		Remedy:  "[Give it more memory, or shrink them](/docs/reference/limits#when-the-configuration-is-too-large).",
 	})
 	ClockSkew = declare(Kind{

@@ -8,11 +8,14 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/memlimit"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -39,6 +42,9 @@ Like any node, it holds all of the cluster's data and keys.
 Beyond seven voters, join with --edge. An edge serves every answer, but has no vote, so any
 number of edges can be down. It too holds all of the data and keys. To convert a node, stop
 it, empty its data directory, and join again under the same name.
+
+The node with the least memory limits what the whole cluster can hold, even if it is a witness
+or an edge. If this machine has too little, the command warns, and on a terminal it asks.
 
 It asks for the token that init printed, or reads it from standard input or --token-file.
 The token holds the address of the node that printed it, and its values of --allow and
@@ -98,8 +104,10 @@ func runJoin(m *machine) error {
 	} else {
 		err = m.enroll(func(ctx context.Context, e *node.Enrollment) (err error) {
 			m.say("Joining through %s as the node %s at %s.", token.Address, m.cfg.Node, m.cfg.Cluster.Advertise)
+			e.Memory = memlimit.Available()
+			e.TooSmall = func(figures string) error { return m.confirmSmall(ctx, figures) }
 			nodes, err = e.Join(ctx, token.Address, token.Secret, func(err error) {
-				m.say("Trying for a few more seconds: %v", m.explainJoin(err, token))
+				m.say("Trying for a few more seconds: %v", m.explainRetry(err, token))
 			})
 			members = e.Members
 			return m.explainJoin(err, token)
@@ -224,6 +232,34 @@ func (m *machine) useToken(token *joinToken) error {
 		s.Reference = token.Reference
 	}
 	return nil
+}
+
+// confirmSmall warns that this machine has too little memory for the cluster. On a terminal, it returns an error unless
+// the user agrees.
+func (m *machine) confirmSmall(ctx context.Context, figures string) error {
+	warning := "warning: the node with the least memory limits the whole cluster. With this one, " + figures + "."
+	if m.yes || m.terminal() == nil {
+		m.say("%s", warning)
+		return nil
+	}
+
+	answer := make(chan error, 1)
+	go func() { answer <- client.Confirm(m.cmd, false, warning) }()
+
+	select {
+	case err := <-answer:
+		return err
+	case <-ctx.Done(): // a signal does not end the read
+		return ctx.Err()
+	}
+}
+
+// explainRetry is like explainJoin for an attempt that is repeated. It gives no advice on a name that may soon be free.
+func (m *machine) explainRetry(err error, token joinToken) error {
+	if holder, _, taken := strings.Cut(err.Error(), ", so that name is taken"); taken {
+		return fmt.Errorf("%s. If it has just stopped, this one takes its place once it has been silent for 10 s", holder)
+	}
+	return m.explainJoin(err, token)
 }
 
 // explainJoin adds the next step to the error of a join, if there is one.

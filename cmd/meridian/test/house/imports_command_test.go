@@ -2,7 +2,7 @@ package house
 
 // commandImports has the rules for the packages in cmd, except for the node.
 var commandImports = importRules{
-	"cmd/meridian":                     {"cmd/meridian/internal/host", "cmd/meridian/internal/atomicfile", "raftstore", "policy", "policy/feature", "cmd/meridian/internal/localadmin", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/logqueue", "cmd/meridian/internal/manual", "docs", "cmd/meridian/internal/resolver", "cmd/meridian/internal/setup"},
+	"cmd/meridian":                     {"cmd/meridian/internal/host", "cmd/meridian/internal/atomicfile", "raftstore", "policy", "policy/feature", "cmd/meridian/internal/localadmin", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/logqueue", "cmd/meridian/internal/memlimit", "cmd/meridian/internal/manual", "docs", "cmd/meridian/internal/resolver", "cmd/meridian/internal/setup"},
 	"cmd/meridian/externaldns":         {"web/api", "policy", "policy/zonefile"},
 	"cmd/meridian/accesslog":           {},
 	"cmd/meridian/dnscheck":            {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
@@ -18,11 +18,12 @@ var commandImports = importRules{
 	"cmd/meridian/internal/localadmin": {},
 	"cmd/meridian/internal/host":       {"cmd/meridian/internal/atomicfile"},
 	"cmd/meridian/internal/logqueue":   {},
-	"cmd/meridian/internal/setup":      {"cmd/meridian/internal/localaddr", "cmd/meridian/internal/localadmin", "cmd/meridian/node/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
+	"cmd/meridian/internal/setup":      {"cmd/meridian/internal/localaddr", "cmd/meridian/internal/localadmin", "cmd/meridian/internal/memlimit", "cmd/meridian/node/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
 	"cmd/meridian/internal/shipper":    {"policy", "cmd/meridian/accesslog"},
 	"cmd/meridian/internal/localaddr":  {"policy"},
 	"cmd/meridian/internal/webserver":  {"cmd/meridian/internal/atomicfile", "policy/wording"},
 	"cmd/meridian/internal/manual":     {},
+	"cmd/meridian/internal/memlimit":   {},
 	"cmd/meridian/internal/reference":  {"cmd/meridian/node", "policy/alarm", "policy/assess"},
 
 	"cmd/meridian/client": {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/tsigkey"
@@ -332,5 +333,32 @@ func TestInvalidBatchesAreBounded(t *testing.T) {
 		if err := c.Check(change.Change{Body: b}); err != nil {
 			t.Errorf("%v, want it left to validation", err)
 		}
+	}
+}
+
+func TestCheckJoin(t *testing.T) {
+	c := newCluster(t)
+	c.Memory = 4 << 30
+	small := policy.Member{ID: "w", Node: "office", Witness: true, Memory: base + reserve}
+	if err := c.CheckJoin(small); err != nil {
+		t.Errorf("with a small configuration: %v", err)
+	}
+
+	c.accept(largePool("one"))
+	c.accept(largePool("two"))
+	if err := c.CheckJoin(small); err == nil || !strings.Contains(err.Error(), "node office has room for 64 MiB in its 256 MiB, so changes that add to them are refused") {
+		t.Errorf("with a large configuration: error = %v, want the figures", err)
+	}
+	if err := c.CheckJoin(policy.Member{ID: "n", Node: "ns3", Memory: 2 << 30}); err != nil {
+		t.Errorf("a node that has room: %v", err)
+	}
+
+	c.s = c.s.Clone()
+	c.s.Members.Set(small.ID, small)
+
+	var a policy.Alarms
+	c.AddAlarm(&a)
+	if got := a.All(); len(got) != 1 || !alarm.Notifies(got[0]) {
+		t.Errorf("once it has joined: alarms = %v, want one that receivers hear of", got)
 	}
 }

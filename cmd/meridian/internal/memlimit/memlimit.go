@@ -1,16 +1,21 @@
-package main
+// Package memlimit finds out how much memory this process may use. Start reading at [Available].
+package memlimit
 
 import (
 	"io/fs"
+	"os"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// availableMemory returns how many bytes this process may use: the least of the machine's memory, the limits of its
+// Available returns how many bytes this process may use: the least of the machine's memory, the limits of its
 // cgroup and of those above it, and its data limit. It returns 0 on systems without Linux's /proc.
-func availableMemory(root fs.FS) int64 {
+func Available() int64 { return available(os.DirFS("/")) }
+
+// available implements Available for a file system.
+func available(root fs.FS) int64 {
 	limits := []int64{
 		readNumber(root, "proc/meminfo", "MemTotal:") << 10,
 		readNumber(root, "proc/self/limits", "Max data size"),
