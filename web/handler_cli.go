@@ -34,7 +34,7 @@ func (s *server) authenticateCLI(c *gin.Context, secret string) {
 	who, session, refusal := s.sessionCaller(cliSessionID(secret))
 	if refusal != nil {
 		c.Set(claimedKey, session.Actor())
-		s.denyAccess(c, apierr.Errorf(unauthenticated, "your session has ended; run meridian login, or meridian logout to stop using it. On a node, sudo meridian needs no session"))
+		s.denyAccess(c, apierr.Errorf(unauthenticated, "your session has ended; run meridian login, or meridian logout to stop using it. On a node, %s needs no session", s.localCommand()))
 		return
 	}
 
@@ -56,7 +56,7 @@ func (s *server) BeginCLILogin(c *gin.Context) {
 		return
 	}
 	if s.cfg.Leaderless != nil && s.cfg.Leaderless() > electionTime {
-		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node has no leader, which logging in needs; use another node, or run sudo meridian status on a node, which needs no login"))
+		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node has no leader, which logging in needs; use another node, or run %s status on a node, which needs no login", s.localCommand()))
 		return
 	}
 	if !s.logins.newCodes.Allow(origin.LimitKey(c.Request)) {
@@ -197,4 +197,12 @@ func (s *server) CollectCLILogin(c *gin.Context) {
 
 	s.cfg.Node.Settle(c.Request.Context(), s.cfg.Node.State().Index) // the next command may reach another node
 	s.writeSession(c, http.StatusOK, id)
+}
+
+// localCommand returns how an operator runs the CLI on a node, as an admin.
+func (s *server) localCommand() string {
+	if s.cfg.UnderChart {
+		return "kubectl exec POD -- meridian"
+	}
+	return "sudo meridian"
 }

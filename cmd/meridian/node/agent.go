@@ -13,7 +13,7 @@ type Agent struct{ impl *agent.Agent }
 func NewAgent(cfg Config, opts Options) (*Agent, error) {
 	impl, err := agent.New(cfg, agent.Options{
 		Token: opts.Token, Version: opts.Version, Log: opts.Log, Before: opts.Before, Answers: opts.Answers, Succession: opts.Succession,
-		Collectors: opts.processCollectors(),
+		Collectors: opts.processCollectors(), ConfigFile: opts.ConfigFile,
 	})
 	if err != nil {
 		return nil, err

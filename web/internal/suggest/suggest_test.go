@@ -30,6 +30,20 @@ func TestMissingNameKey(t *testing.T) {
 	}
 }
 
+func TestZoneRefusesLocalNameservers(t *testing.T) {
+	const pod = "meridian-0.meridian-peers.meridian.svc.cluster.local"
+	c := Cluster{State: policy.NewState(), Members: func() []policy.MemberStatus {
+		return []policy.MemberStatus{{Member: policy.Member{Node: "meridian-0", DNSAddress: pod + ":5353"}}}
+	}}
+
+	if _, err := Zone(c, api.ZoneOutline{Name: "gtm.example.org"}); err == nil || !strings.Contains(err.Error(), "--nameserver") {
+		t.Errorf("with the default nameservers: %v, want a refusal that names --nameserver", err)
+	}
+	if _, err := Zone(c, api.ZoneOutline{Name: "gtm.example.org", Nameservers: []string{pod}}); err != nil {
+		t.Errorf("with a nameserver that the user names: %v, want no error", err)
+	}
+}
+
 func TestZoneListsEveryNode(t *testing.T) {
 	members := func() (list []policy.MemberStatus) {
 		for node, addr := range map[string]string{"a": "100.64.0.1:53", "ns1": "[2001:db8::1]:53", "c": "c.example.net:53", "agent": ""} {

@@ -6,7 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 )
@@ -39,6 +41,31 @@ func Explain(err error) error {
 		return fmt.Errorf("%w; %w", err, cause)
 	}
 	return err
+}
+
+// effectiveCapabilities matches the mask in proc_pid_status(5).
+var effectiveCapabilities = regexp.MustCompile(`\nCapEff:\t(\w+)`)
+
+// capNetAdmin is the bit of CAP_NET_ADMIN in that mask.
+const capNetAdmin = 1 << 12
+
+// CheckReadBuffer returns an error if the unit keeps a socket from getting a receive buffer of a size.
+func CheckReadBuffer(size int) error {
+	text, _ := os.ReadFile("/proc/sys/net/core/rmem_max")
+	limit, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	if stateDirectory() == "" || err != nil || size <= limit {
+		return nil
+	}
+
+	status, _ := os.ReadFile("/proc/self/status")
+	if m := effectiveCapabilities.FindSubmatch(status); m != nil {
+		if mask, _ := strconv.ParseUint(string(m[1]), 16, 64); mask&capNetAdmin != 0 {
+			return nil
+		}
+	}
+
+	return fmt.Errorf("the kernel allows %d bytes, because the systemd unit's CapabilityBoundingSet lacks CAP_NET_ADMIN; "+
+		"set net.core.rmem_max=%d with sysctl, or %s", limit, size, dropInAdvice("CapabilityBoundingSet=CAP_NET_ADMIN and AmbientCapabilities=CAP_NET_ADMIN"))
 }
 
 // restriction is like CheckPath, given the text of proc_pid_mountinfo(5) and a path without links.

@@ -244,7 +244,6 @@ func TestChartAdvises(t *testing.T) {
 		}
 	}
 
-	k.refusal(first, "zone create gtm.example.net --yes", "--nameserver")
 	k.exec(first, "zone create gtm.example.net --yes --nameserver "+first.hostname, "", 0)
 	k.refusal(first, "cluster check", "meridian zone set gtm.example.net gtm.example.net. 3600 NS NAMESERVER")
 	k.exec(first, "zone set gtm.example.net gtm.example.net. 3600 NS ns1.example.org.", "", 0)
@@ -256,7 +255,7 @@ func TestChartKeepsLastGoodSettings(t *testing.T) {
 	t.Parallel()
 	k := newKubelet(t, 75)
 	upgrade := func(set string) manifests {
-		return renderChart(t, "meridian", chartDir, "--set=dns.containerPort="+k.dnsPort+",api.port="+k.apiPort, "--set="+set)
+		return renderChart(t, "meridian", chartDir, "--set=tokenSecret=token,dns.containerPort="+k.dnsPort+",api.port="+k.apiPort, "--set="+set)
 	}
 
 	k.install(upgrade("region=us-east"), "meridian")

@@ -22,6 +22,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/reload"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
@@ -43,6 +44,7 @@ const (
 type Options struct {
 	Token      string // proves the right to join
 	Version    string // of the binary
+	ConfigFile string // where the configuration came from; may be empty
 	Log        *slog.Logger
 	Before     io.ReadWriteCloser       // connection to the process that this one replaces, or nil
 	Answers    func(sockets []*os.File) // called once, with nil, when this process has taken over; may be nil
@@ -67,6 +69,7 @@ type Agent struct {
 	references     *probes.References
 	lookups        *hostnames.Resolver
 	crashes        *crashloop.Guard
+	configFile     *reload.ConfigFile
 	oldProcess     *restart.OldProcess
 	newProcess     io.ReadWriteCloser // connection to the process that replaces this one
 
@@ -86,6 +89,7 @@ type Agent struct {
 func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 	a := &Agent{cfg: cfg, opts: opts, log: opts.Log.With("agent", cfg.Node), registry: prometheus.NewRegistry(), dir: datadir.New(cfg.DataDir), lookups: hostnames.NewResolver(cfg.Probing.Resolvers), lastContact: time.Now(), inFlight: map[string]bool{}}
 	a.instance = datadir.RandomID()
+	a.configFile = reload.WatchConfig(opts.ConfigFile, cfg, a.log)
 	a.oldProcess = restart.NewOldProcess(opts.Before, func() {
 		if opts.Answers != nil {
 			opts.Answers(nil)
@@ -146,6 +150,7 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 		now := time.Now()
 		st := policy.MemberStatus{Member: a.ownRecord(), Reachable: true, Version: a.opts.Version, Certificate: alarms.CertificateStatus(a.port.Identity(), now)}
 		alarms.AddCrashLoop(&st.Amiss, a.crashes)
+		a.configFile.AddAlarms(&st.Amiss)
 		stalls := a.stalls()
 		stalls.Add(&st.Amiss)
 
@@ -187,6 +192,7 @@ func (a *Agent) Run(outer context.Context) error {
 	})
 
 	work.Go(func() error { return a.port.Run(ctx) })
+	work.Go(func() error { return a.configFile.Run(ctx) })
 	if a.statusListener != nil {
 		work.Go(func() error {
 			return serveStatusPages(ctx, a.statusListener, a.registry, func() bool { return a.assignment.Load() != nil })

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
@@ -165,7 +166,7 @@ func (m *Manager) reportLostIdentity(identity *peer.Identity, votes bool, damage
 
 	switch {
 	case !m.knowsOthers():
-		text += "; it knows no other node of its cluster; " + recoverAdvice
+		text += "; it knows no other node of its cluster; " + recoverAdvice()
 	case identity != nil:
 		text += "; it will use its certificate to rejoin with a new id once it reaches another node"
 	case m.Token == "":
@@ -186,7 +187,7 @@ func (m *Manager) handleLostLog(why error) {
 		m.Rejoin(why.Error())
 		return
 	}
-	text := recoverAdvice
+	text := recoverAdvice()
 	m.problemText.Store(&text)
 }
 
@@ -214,8 +215,13 @@ func (m *Manager) AddDeletionAlarm(a *policy.Alarms) {
 	}
 }
 
-// recoverAdvice is the remedy for a node that cannot run Raft and knows no other node.
-const recoverAdvice = "to rebuild a cluster from its data, stop it, run meridian recover --config node.yaml, and start it again"
+// recoverAdvice returns the remedy for a node that cannot run Raft and knows no other node.
+func recoverAdvice() string {
+	if host.UnderChart() {
+		return "to rebuild a cluster from its data, name this pod in the Helm value recover; see /docs/operate/kubernetes#recover"
+	}
+	return "to rebuild a cluster from its data, stop it, run meridian recover --config node.yaml, and start it again"
+}
 
 // replacementAdvice returns instructions for replacing this node with an empty one on the same machine.
 func (m *Manager) replacementAdvice() string {

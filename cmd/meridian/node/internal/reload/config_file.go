@@ -37,6 +37,9 @@ func WatchConfig(path string, running nodeconfig.Config, log *slog.Logger) *Conf
 	for _, err := range c.restricted {
 		log.Error("a setting cannot work", "error", err)
 	}
+	if err := host.CheckReadBuffer(running.DNS.ReadBuffer); err != nil && len(running.DNS.Listen) > 0 {
+		log.Info("the DNS sockets have less than dns.readBuffer, so a burst of queries overflows sooner", "cause", err)
+	}
 	return c
 }
 
