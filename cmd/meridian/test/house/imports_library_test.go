@@ -48,7 +48,7 @@ var libraryImports = importRules{
 	"policy/backup":             {"policy", "policy/dnskey"},
 	"policy/dnskey":             {"policy"},
 	"policy/keyfile":            {"policy", "policy/dnskey", "policy/zonefile"},
-	"policy/change":             {"policy", "policy/wording", "policy/capacity", "policy/impact", "policy/internal/renames", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
+	"policy/change":             {"policy", "policy/wording", "policy/capacity", "policy/impact", "policy/internal/auditscan", "policy/internal/renames", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
 	"policy/snapshot":           {"policy/capacity", "policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/internal/grade", "policy/internal/whatif", "policy/wording", "policy/zonefile"}, // records are text in State and are converted to wire format here
 	"policy/internal/auditscan": {"policy/auditlog"},
 	"policy/assess":             {"policy", "policy/capacity", "policy/health", "policy/impact", "policy/internal/auditscan", "policy/internal/grade", "policy/internal/whatif", "policy/safety", "policy/snapshot", "policy/steer", "policy/wording"},
