@@ -39,7 +39,7 @@ type failoverTransport struct {
 
 	warnings io.Writer // for the warning that a node is behind; may be nil
 	warned   atomic.Bool
-	searched atomic.Int64 // when no node was found to be up to date, in Unix nanoseconds
+	searched atomic.Pointer[time.Time] // when no node was last found to be up to date
 
 	once    sync.Once
 	clients []*http.Client // one per address
@@ -110,13 +110,14 @@ func (f *failoverTransport) sendToCurrent(req *http.Request, result *attemptResu
 	at := f.last.Load()
 	deadline, limited := req.Context().Deadline()
 	hurried := limited && time.Until(deadline) < searchPause
-	if req.Method == http.MethodGet && !hurried && time.Since(time.Unix(0, f.searched.Load())) > searchPause {
+	searched := f.searched.Load()
+	if req.Method == http.MethodGet && !hurried && (searched == nil || time.Since(*searched) > searchPause) {
 		if current := f.searchCurrent(req, at); current != nil {
 			res.Body.Close()
 			return current, nil
 		}
 
-		f.searched.Store(time.Now().UnixNano())
+		f.searched.Store(new(time.Now()))
 		f.last.Store(at)
 		f.served.Store(true)
 	}
