@@ -195,8 +195,7 @@ func (s *server) ListTargets(c *gin.Context) {
 	s.writeJSON(c, http.StatusOK, api.TargetList{Items: append([]string{}, state.Config().Targets()...)})
 }
 
-// ListEndedDrains responds with the drains that ended after their last endpoint was deleted. Those that await their
-// machines come first, newest first, because clients lift the first with a target, and many may have had it.
+// ListEndedDrains responds with the drains that ended after their last endpoint was deleted.
 func (s *server) ListEndedDrains(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := api.EndedDrainList{Items: []api.EndedDrain{}}
@@ -205,14 +204,6 @@ func (s *server) ListEndedDrains(c *gin.Context) {
 			list.Items = append(list.Items, api.EndedDrain{Id: id, Target: d.Target, AwaitsMachine: d.AwaitsMachine()})
 		}
 	}
-
-	rank := func(d api.EndedDrain) uint64 {
-		if !d.AwaitsMachine {
-			return 0
-		}
-		return state.EmptiedDrains.Ref(d.Id).Index
-	}
-	slices.SortStableFunc(list.Items, func(a, b api.EndedDrain) int { return cmp.Compare(rank(b), rank(a)) })
 
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, list)

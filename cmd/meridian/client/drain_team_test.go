@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -309,4 +310,39 @@ services: [{name: shop.example.com, steer: {pool: main}, lastResort: {pool: sorr
 	n.run("undrain "+gradual, "", 0)
 
 	n.run("drain pool/sorry --reason x --wait", "", 1, "shop.example.com")
+}
+
+func TestUndrainOfAnAbsentMachine(t *testing.T) {
+	n := newTeamNode(t)
+	apply := func(b change.Body) policy.Outcome {
+		out, err := n.Apply(change.Change{Actor: "sidecar", Reason: "scaling", Scopes: policy.Scopes{"pool/*", "fleet/web"}, Body: b})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return out
+	}
+	server := policy.Endpoint{Name: "i-1", Address: netip.MustParseAddr("192.0.2.20")}
+	boot := func(machine string) {
+		apply(change.PutEndpoint{Pool: "web-us-east", Endpoint: server, Machine: machine})
+	}
+	shutDown := func() {
+		own := apply(change.PutControl{Target: "endpoint/web-us-east/i-1", Action: policy.Drain}).Made
+		apply(change.DeleteEndpoint{Pool: "web-us-east", Name: "i-1"})
+		apply(change.DeleteControl{ID: own})
+	}
+
+	boot("A")
+	id := n.drain("192.0.2.20")
+	shutDown()
+	boot("B")
+	shutDown()
+
+	n.run("undrain 192.0.2.20 --dry-run", "", 0, "lifts the drain")
+	n.run("undrain 192.0.2.20", "", 0, "Lifted the drain of address/192.0.2.20 ("+id+")")
+	n.run("undrain 192.0.2.20", "", 0, "has already ended")
+
+	boot("A")
+	if controls := controlsOf(t, n.addr); len(controls) > 0 {
+		t.Errorf("got the controls %+v after the machine has returned, want none", controls)
+	}
 }

@@ -113,14 +113,11 @@ func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word stri
 			if cluster, err := cli.FetchCluster(cmd.Context(), conn); err == nil && cluster.Leader == "" {
 				return fmt.Errorf("%s is not %s on node %s, but that node has no leader and may have missed changes; try again when meridian status shows one", args[0], word, cluster.Node)
 			}
-			if ended, ok := findEndedDrain(cmd, conn, args[0]); ok {
-				if done, err := g.PrintStructured(cmd.OutOrStdout(), []byte("[]\n")); !done && err == nil {
-					fmt.Fprintf(cmd.OutOrStdout(), "The drain of %s has already ended, after its last server was deleted.\n", ended.Target)
+			if ended := findEndedDrains(cmd, conn, args[0]); ended != nil {
+				if err := liftEnded(cmd, g, conn, ended, dryRun); err != nil || !wait.enabled || dryRun.Enabled {
+					return err
 				}
-				if !wait.enabled || dryRun.Enabled {
-					return nil
-				}
-				return wait.await(cmd, g, conn, []api.Control{ended})
+				return wait.await(cmd, g, conn, []api.Control{{Id: ended[0].Id, Target: ended[0].Target, Action: "drain"}})
 			}
 			if len(others) == 0 {
 				return fmt.Errorf("%s is not %s; there are no drains or other overrides to lift", args[0], word)
@@ -182,22 +179,6 @@ func otherDrains(cmd *cobra.Command, conn *cli.Connection, target string, contro
 		list = append(list, fmt.Sprintf("%s, by %s for %q; to lift that: meridian undrain %s", scope, cmp.Or(v.ActorName, v.Actor), v.Reason, v.Id))
 	}
 	return list
-}
-
-// findEndedDrain returns the drain with the ID or target in text, if it ended by itself when its endpoint was deleted.
-func findEndedDrain(cmd *cobra.Command, conn *cli.Connection, text string) (api.Control, bool) {
-	list, _, err := cli.Decode[api.EndedDrainList](cli.ReadResponse(conn.ListEndedDrains(cmd.Context())))
-	if err != nil { // an earlier release, which ends none
-		return api.Control{}, false
-	}
-
-	for _, d := range list.Items {
-		drain := api.Control{Id: d.Id, Target: d.Target, Action: "drain"}
-		if target, _ := controlTarget(text, "", []api.Control{drain}); d.Id == text || d.Target == target {
-			return drain, true
-		}
-	}
-	return api.Control{}, false
 }
 
 // namesOf returns the targets that a control has, and those that it had before renames.
