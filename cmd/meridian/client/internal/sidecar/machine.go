@@ -23,7 +23,7 @@ func machineIdentity(root string, devices []net.Interface) string {
 	}
 
 	mac := hmac.New(sha256.New, key)
-	mac.Write([]byte("meridian sidecar " + hardwareIdentity(root, devices)))
+	mac.Write([]byte("meridian sidecar " + hardwareIdentity(root, devices) + containerName(root)))
 	return hex.EncodeToString(mac.Sum(nil)[:16])
 }
 
@@ -44,6 +44,17 @@ func hardwareIdentity(root string, devices []net.Interface) string {
 			return ""
 		}
 		return d.HardwareAddr.String()
+	}
+	return ""
+}
+
+// containerName returns the host name of a container, which has its host's hardware and may have its image's machine ID.
+// On any other machine it returns "".
+func containerName(root string) string {
+	for _, marker := range []string{".dockerenv", "run/.containerenv", "run/secrets/kubernetes.io", "var/run/secrets/kubernetes.io"} {
+		if _, err := os.Stat(filepath.Join(root, marker)); err == nil {
+			return " " + readLine(filepath.Join(root, "etc/hostname"))
+		}
 	}
 	return ""
 }

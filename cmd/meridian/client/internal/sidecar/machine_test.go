@@ -34,6 +34,7 @@ func TestMachineIdentity(t *testing.T) {
 		devices := []net.Interface{{Name: "lo"}, {Name: "eth0", HardwareAddr: net.HardwareAddr{2, 0, 0, 0, 0, mac}}}
 		return machineIdentity(machineWith(t, files...), devices)
 	}
+	container := func(name string) []string { return []string{idFile, imageID, ".dockerenv", "", "etc/hostname", name} }
 	random := []string{idFile, imageID, "sys/class/net/eth0/addr_assign_type", "1\n"}
 
 	for _, c := range []struct {
@@ -44,7 +45,9 @@ func TestMachineIdentity(t *testing.T) {
 		{"a reboot with a random address", of(1, random...), of(2, random...), true},
 		{"copies of an image", of(1, idFile, imageID, dmiFile, "ec2a"), of(1, idFile, imageID, dmiFile, "ec2b"), false},
 		{"copies without firmware", of(1, idFile, imageID), of(2, idFile, imageID), false},
-		{"containers on one host", of(1, idFile, imageID, dmiFile, "ec2a"), of(1, idFile, "0f", dmiFile, "ec2a"), false},
+		{"system containers on one host", of(1, idFile, imageID, dmiFile, "ec2a"), of(1, idFile, "0f", dmiFile, "ec2a"), false},
+		{"containers of one image", of(1, container("a")...), of(1, container("b")...), false},
+		{"another host name", of(1, idFile, imageID, "etc/hostname", "a"), of(1, idFile, imageID, "etc/hostname", "b"), true},
 	} {
 		if c.a == "" || strings.Contains(imageID, c.a) || (c.a == c.b) != c.same {
 			t.Errorf("%s: got %q and %q, want identities whose being equal is %v", c.name, c.a, c.b, c.same)
