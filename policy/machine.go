@@ -54,6 +54,7 @@ type MachineBinding struct {
 	Machines []Machine `json:"machines"`
 	Pools    []string  `json:"pools"` // in which the control has covered them
 	// Linger is how long the control is listed after the server is gone. It then ends, and returns if the machine does.
+	// It is 0 if the control's author has deleted the server, which ends it for good.
 	Linger units.Duration `json:"linger"`
 	// GoneAt is the state clock from which the server counts as gone. It is 0 while the control covers an endpoint.
 	GoneAt int64 `json:"goneAt,omitempty"`

@@ -28,7 +28,9 @@ type EmptiedDrain struct {
 }
 
 // AwaitsMachine reports whether the control has ended, and returns if its machine does.
-func (d *EmptiedDrain) AwaitsMachine() bool { return d.Ended != nil && d.Ended.Binding != nil }
+func (d *EmptiedDrain) AwaitsMachine() bool {
+	return d.Ended != nil && d.Ended.Binding != nil && d.Ended.Binding.Linger != 0
+}
 
 // TargetsServer reports whether the control's target is one endpoint or address.
 func (c *Control) TargetsServer() bool {

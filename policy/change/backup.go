@@ -296,7 +296,8 @@ func validateBackupState(s *policy.State, level int, checkSyntax bool) error {
 	for key, c := range s.Controls.All {
 		_, err := policy.ParseTarget(c.Target)
 		ramp := (c.Ramp == nil && !c.HasStepsLeft()) || (c.Ramp != nil && c.Ramp.Done >= 0 && c.Ramp.Done <= len(c.Ramp.Steps))
-		errs = append(errs, check("control", key, c.ID, err == nil && slices.Contains(controlActions, c.Action) && ramp))
+		binding := c.Binding == nil || len(c.Binding.Machines) > 0
+		errs = append(errs, check("control", key, c.ID, err == nil && slices.Contains(controlActions, c.Action) && ramp && binding))
 	}
 
 	if o := s.Cluster.OIDC; o != nil {

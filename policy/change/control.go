@@ -230,7 +230,7 @@ func continueDrain(c, repeat policy.Control) policy.Control {
 // newControlID returns an unused control ID, derived from the log index.
 func (tx *txn) newControlID() string {
 	id := fmt.Sprintf("c%d", tx.Index)
-	for n := 2; tx.Controls.Has(id); n++ { // created earlier in the same batch
+	for n := 2; tx.Controls.Has(id) || tx.EmptiedDrains.Has(id); n++ { // created earlier in the same batch
 		id = fmt.Sprintf("c%d-%d", tx.Index, n)
 	}
 	return id

@@ -3,7 +3,6 @@ package change
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -12,8 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
-// An operator's control on a single registered server is bound to its machine. It covers that machine wherever it
-// registers again, also after the control has ended, and lets go of a name or address that a new machine takes.
+// An operator's control on a single registered server is bound to its machine. This file keeps those bindings, and
+// control_newcomers.go acts on them.
 
 // maxBound limits the machines of a binding, and its pools.
 const maxBound = 16
@@ -43,7 +42,7 @@ func (tx *txn) bind(b *policy.MachineBinding, pool *policy.Pool, e *policy.Endpo
 
 	m := tx.MachineOf(pool, e)
 	switch i := slices.Index(b.Machines, policy.Machine{Name: m.Name}); {
-	case i >= 0: // its identity may be known now
+	case i >= 0 && !b.Assumed: // its identity may be known now
 		b.Machines[i] = m
 	case m.ID != "" || !slices.ContainsFunc(b.Machines, func(known policy.Machine) bool { return known.Name == m.Name }):
 		b.Machines = appendBounded(b.Machines, m)
@@ -63,11 +62,18 @@ func appendBounded[T comparable](list []T, v T) []T {
 
 // withOwnBinding returns a control with a copy of its binding, which may be modified.
 func withOwnBinding(c policy.Control) policy.Control {
+	if c.Binding == nil {
+		return c
+	}
+
 	b := *c.Binding
 	b.Machines, b.Pools = slices.Clone(b.Machines), slices.Clone(b.Pools)
 	c.Binding = &b
 	return c
 }
+
+// storeControl stores a control whose binding the caller may go on to modify.
+func (tx *txn) storeControl(c policy.Control) { tx.Controls.Set(c.ID, withOwnBinding(c)) }
 
 // boundControls returns copies of the controls that have a binding.
 func (tx *txn) boundControls() (list []policy.Control) {
@@ -77,163 +83,6 @@ func (tx *txn) boundControls() (list []policy.Control) {
 		}
 	}
 	return list
-}
-
-// newcomers returns the endpoints that the change adds, gives other addresses or registers.
-func (tx *txn) newcomers(before *policy.State) (list []renames.Placed) {
-	if tx.Feature < feature.Machines || tx.Controls.Len()+tx.EmptiedDrains.Len() == 0 {
-		return nil
-	}
-
-	pools := tx.Pools.Touched(before.Pools)
-	if tx.registered != "" {
-		pool, _ := policy.SplitEndpointID(tx.registered)
-		pools = append(pools, pool)
-	}
-
-	slices.Sort(pools)
-	for _, name := range slices.Compact(pools) {
-		was, _ := before.Pools.Get(name)
-		earlier := endpointsByName(&was.Spec)
-		for pool, e := range tx.CoveredEndpoints(policy.Target{Kind: "pool", Name: name}) {
-			p := renames.Placed{Region: tx.Region(e.RegionOr(pool)), Pool: pool, Endpoint: e}
-			if old := earlier[e.Name]; old == nil || !slices.Equal(old.Addrs(), e.Addrs()) || p.ID() == tx.registered {
-				list = append(list, p)
-			}
-		}
-	}
-	return list
-}
-
-// releaseNewMachines takes the bound controls off those newcomers that are new machines. before must be without the
-// replaced servers.
-func (tx *txn) releaseNewMachines(before *policy.State, newcomers []renames.Placed) {
-	for _, c := range tx.boundControls() {
-		for _, p := range newcomers {
-			if tx.Controls.Has(c.ID) && c.Binding.GoneAt <= tx.Clock && covers(&c, p) && !tx.isMachineOf(&c, p) {
-				tx.release(before, &c, p)
-			}
-		}
-	}
-}
-
-// followMachines puts the bound controls on those newcomers that are their machines. The controls must have followed any
-// renames.
-func (tx *txn) followMachines(newcomers []renames.Placed) {
-	if newcomers == nil {
-		return
-	}
-
-	for _, c := range tx.boundControls() {
-		for _, p := range newcomers {
-			if !covers(&c, p) && tx.isMachineOf(&c, p) {
-				tx.cover(&c, p)
-			}
-		}
-	}
-
-	for _, d := range tx.EmptiedDrains.Copy().Refs {
-		if d.AwaitsMachine() {
-			tx.restoreBound(*d.Ended, newcomers)
-		}
-	}
-	tx.rebind(newcomers)
-}
-
-// covers reports whether a control's targets include an endpoint.
-func covers(c *policy.Control, p renames.Placed) bool {
-	return c.Selection().Covers(p.Region, p.Pool, p.Endpoint)
-}
-
-// isMachineOf reports whether an endpoint is taken for the server that a bound control is meant for. A control on an
-// address is meant for the machine in any pool, but a name says nothing in another pool at another address.
-func (tx *txn) isMachineOf(c *policy.Control, p renames.Placed) bool {
-	m := tx.MachineOf(p.Pool, p.Endpoint)
-	for _, bound := range c.Binding.Machines {
-		same, byIdentity := tx.CompareMachines(bound, m, p.Endpoint.Addrs())
-		if !same {
-			continue
-		}
-
-		if slices.Contains(c.Binding.Pools, p.Pool.Name) || covers(c, p) || (byIdentity && targetsAddress(c)) {
-			return true
-		}
-	}
-	return false
-}
-
-// targetsAddress reports whether a control's main target is an address or a hostname.
-func targetsAddress(c *policy.Control) bool { return strings.HasPrefix(c.Target, "address/") }
-
-// cover stores a control with a target for its machine, which has another name or address now.
-func (tx *txn) cover(c *policy.Control, p renames.Placed) {
-	targets := []string{p.ID()}
-	switch addresses := p.Endpoint.Addrs(); {
-	case !coversNothing(tx.State, c):
-		targets = append(c.Targets(), p.ID())
-	case targetsAddress(c) && addresses != nil:
-		targets = []string{"address/" + addresses[0].String()}
-	}
-
-	*c = renames.Retarget(*c, targets)
-	tx.Controls.Set(c.ID, *c)
-	tx.EmptiedDrains.Delete(c.ID)
-}
-
-// release takes from a control the targets that a new machine has taken over from its gone server. If it has no others, it
-// ends at once.
-func (tx *txn) release(before *policy.State, c *policy.Control, p renames.Placed) {
-	left := slices.DeleteFunc(c.Targets(), func(target string) bool {
-		alone := &policy.Control{Target: target}
-		return covers(alone, p) && coversNothing(before, alone)
-	})
-
-	switch len(left) {
-	case len(c.Targets()):
-	case 0:
-		c.Binding.GoneAt = cmp.Or(c.Binding.GoneAt, tx.Clock)
-		d, _ := tx.EmptiedDrains.Get(c.ID)
-		d.Target, d.Index, d.Ended = c.Target, tx.Index, new(c.Decision())
-		tx.EmptiedDrains.Set(c.ID, d)
-		tx.Controls.Delete(c.ID)
-	default:
-		*c = renames.Retarget(*c, left)
-		tx.Controls.Set(c.ID, *c)
-	}
-}
-
-// restoreBound brings back a bound control that has ended, if its machine is among the newcomers.
-func (tx *txn) restoreBound(c policy.Control, newcomers []renames.Placed) {
-	own := slices.DeleteFunc(slices.Clone(newcomers), func(p renames.Placed) bool { return !tx.isMachineOf(&c, p) })
-	if len(own) == 0 {
-		return
-	}
-	if _, over := c.NextPhase(tx.Clock, 0); over {
-		tx.forgetEnded(c.ID)
-		return
-	}
-
-	// Other machines may have its former targets now.
-	first := own[0].ID()
-	if addresses := own[0].Endpoint.Addrs(); targetsAddress(&c) && addresses != nil {
-		first = "address/" + addresses[0].String()
-	}
-	if alone := (&policy.Control{Target: c.Target}); covers(alone, own[0]) {
-		first = c.Target
-	}
-
-	c = renames.Retarget(c, []string{first})
-	c.Moved = tx.Index
-	tx.Controls.Set(c.ID, c)
-	tx.EmptiedDrains.Delete(c.ID)
-	for _, p := range own {
-		if !covers(&c, p) {
-			tx.cover(&c, p)
-		}
-	}
-
-	tx.warnCoded(message.ControlBack, "the %s %s of %s by %s (%q) comes back with its server; if that is over, run meridian lift %s",
-		c.Action, c.ID, c.Target, wording.Actor(tx.State, c.Actor), c.Reason, c.ID)
 }
 
 // rebind binds the controls to the newcomers that they cover. One that covers a permanent server is no longer bound.
@@ -251,7 +100,7 @@ func (tx *txn) rebind(newcomers []renames.Placed) {
 				c.Binding = nil
 			}
 
-			tx.Controls.Set(c.ID, c)
+			tx.storeControl(c)
 			tx.EmptiedDrains.Delete(c.ID)
 		}
 	}
@@ -273,12 +122,8 @@ func (tx *txn) isAssumed(b *policy.MachineBinding, p renames.Placed) bool {
 func (tx *txn) awaitMachine(before *policy.State, c policy.Control, had []string) {
 	c = withOwnBinding(c)
 	c.Binding.GoneAt = tx.Clock
-	for _, id := range had {
-		for pool, e := range before.EndpointsNamed(id) {
-			if !tx.isGone(before, pool, e) {
-				c.Binding.GoneAt = tx.Clock + int64(c.Binding.Linger)
-			}
-		}
+	if !tx.areGone(before, had) {
+		c.Binding.GoneAt += int64(c.Binding.Linger)
 	}
 
 	tx.Controls.Set(c.ID, c)
@@ -287,12 +132,31 @@ func (tx *txn) awaitMachine(before *policy.State, c policy.Control, had []string
 		c.Action, c.Target, wording.Actor(tx.State, c.Actor), c.ID)
 }
 
-// unbind makes a control stay with its name or address, if it is bound to a machine.
-func (tx *txn) unbind(c policy.Control) {
-	if c.Binding != nil {
-		c.Binding = nil
-		tx.Controls.Set(c.ID, c)
+// giveUpMachine is like awaitMachine for a control that does not wait for its machine. If that is gone, the control must
+// still let go of the next one. Otherwise it stays with the name or address.
+func (tx *txn) giveUpMachine(before *policy.State, c policy.Control, had []string) {
+	if c.Binding == nil {
+		return
 	}
+
+	c = withOwnBinding(c)
+	c.Binding.GoneAt, c.Binding.Linger = tx.Clock, 0
+	if !tx.areGone(before, had) {
+		c.Binding = nil
+	}
+	tx.Controls.Set(c.ID, c)
+}
+
+// areGone reports whether some endpoints that the change deletes, given by ID, are all gone.
+func (tx *txn) areGone(before *policy.State, ids []string) bool {
+	for _, id := range ids {
+		for pool, e := range before.EndpointsNamed(id) {
+			if endpointExists(tx.State, id) || !tx.isGone(before, pool, e) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // boundEndpoints returns the endpoints that a caller's scopes must allow in order to lift the control of an absent machine.

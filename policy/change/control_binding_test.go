@@ -193,7 +193,7 @@ func TestSidecarsDoNotPushOutAnAbsentMachinesDrain(t *testing.T) {
 }
 
 func TestNewMachineReplacesAnotherTeamsGoneServer(t *testing.T) {
-	cl, _ := withDrainedMachine(t, serverTargetForms[1], "A")
+	cl, id := withDrainedMachine(t, serverTargetForms[1], "A")
 	b := registration(1, "")
 	b.Pool, b.Machine = "eu", "B"
 	shop := Change{Actor: "shop", Scopes: policy.Scopes{"pool/eu", "fleet/shop"}, Body: b}
@@ -206,6 +206,11 @@ func TestNewMachineReplacesAnotherTeamsGoneServer(t *testing.T) {
 	cl.rejectChange(apierr.Forbidden, "outside this token's scopes", shop)
 
 	cl.probed("a", policy.Up, 0)
+	recovered := *cl
+	recovered.accept(DeleteControl{ID: id})
+	recovered.probed("i-1", policy.Up, 0)
+	recovered.rejectChange(apierr.Forbidden, "outside this token's scopes", shop)
+
 	cl.acceptChange(shop)
 	mustEqual(t, "the gone server", cl.usEndpoint("i-1"), nil)
 	mustList(t, "controls", keys(cl.s.Controls))
@@ -264,4 +269,57 @@ func TestOnlyTheSameMachineEscapesADrainedPool(t *testing.T) {
 		cl.acceptChange(Change{Actor: c.fleet, Scopes: policy.Scopes{"pool/eu", "fleet/" + c.fleet}, Body: b})
 		mustEqual(t, fmt.Sprintf("%+v", c), len(cl.s.Controls.Ref(id).Escaped) > 0, c.escapes)
 	}
+}
+
+func TestBindingSeveralEndpointsKeepsTheHash(t *testing.T) {
+	cl, id := withDrainedMachine(t, serverTargetForms[1], "A")
+	eu, ap := expiring(), expiring()
+	eu.Pool, ap.Pool = "eu", "ap"
+	cl.accept(Batch{Parts: []Part{{Body: eu}, {Body: ap}}})
+
+	mustList(t, "pools", roundTrip(t, cl.s).Controls.Ref(id).Binding.Pools, "us", "ap", "eu")
+}
+
+func TestDoubtOutlastsAReboot(t *testing.T) {
+	cl, _ := withDrainedMachine(t, serverTargetForms[0], "")
+	for range 2 {
+		cl.shutDown("i-1")
+		cl.boot("i-1", 1, "B")
+		mustEqual(t, "assumed", cl.drainOn("i-1").Binding.Assumed, true)
+	}
+}
+
+func TestDeletingAGoneServerFreesItsAddress(t *testing.T) {
+	successor := expiring()
+	successor.Endpoint.Name = "i-2"
+
+	for what, changes := range map[string][]Body{
+		"in two changes": {deregistration, successor},
+		"in a batch":     {Batch{Parts: []Part{{Body: deregistration}, {Body: successor}}}},
+	} {
+		for _, target := range serverTargetForms {
+			cl, _ := withDrainedMachine(t, target, "A")
+			cl.probed("i-1", policy.Down, time.Hour)
+			for _, b := range changes {
+				cl.acceptChange(Change{Actor: "anna", Body: b})
+			}
+			mustEqual(t, target+" "+what, cl.drainOn("i-2"), nil)
+		}
+	}
+}
+
+func TestRestoredDrainAwaitsItsMachine(t *testing.T) {
+	cl, id := withDrainedMachine(t, serverTargetForms[0], "A")
+	cl.shutDown("i-1")
+	saved := cl.s
+	cl.accept(DeleteControl{ID: id})
+	cl.boot("i-1", 1, "B")
+
+	tx := &txn{State: cl.s.Clone(), base: cl.s, change: &Change{}, outcome: &policy.Outcome{}}
+	tx.restoreControls(saved, false)
+	cl.s = tx.State
+	mustEqual(t, "the successor's drain", cl.drainOn("i-1"), nil)
+
+	cl.boot("i-2", 2, "A")
+	mustEqual(t, "the machine is drained", cl.drainOn("i-2") != nil, true)
 }

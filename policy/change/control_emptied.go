@@ -77,7 +77,7 @@ func (tx *txn) followServerControls(before *policy.State) {
 			continue
 		}
 
-		tx.unbind(*c)
+		tx.giveUpMachine(before, *c, had)
 		if !moved && (c.Reboot || (endsWithServer && (tx.automatic || c.Actor == tx.change.Actor || c.Fleet != ""))) {
 			tx.EmptiedDrains.Set(id, policy.EmptiedDrain{Target: c.Target, Index: tx.Index, Endpoints: had})
 			continue

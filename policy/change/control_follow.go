@@ -26,8 +26,10 @@ func (tx *txn) followControls(before *policy.State) {
 		return
 	}
 
-	before = tx.withoutReplaced(before)
 	newcomers := tx.newcomers(before)
+	tx.findReplaced(before, newcomers)
+	before = tx.withoutReplaced(before)
+
 	tx.restoreEndedDrains(before)
 	tx.releaseNewMachines(before, newcomers)
 

@@ -1,6 +1,7 @@
 package change
 
 import (
+	"net/netip"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -58,11 +59,16 @@ func (tx *txn) replaceGone(pool *policy.Pool, e *policy.Endpoint, identity strin
 	return own
 }
 
-// mayReplace reports whether the caller may replace a gone server. Outside its scopes, it only does what removeAfter would,
-// and that spares a pool in which nothing else works.
+// mayReplace reports whether the caller may replace a gone server. Outside its scopes, it takes none that may have
+// clients, and like removeAfter, it spares a pool in which nothing else works.
 func (tx *txn) mayReplace(old renames.Placed) bool {
 	if len(tx.change.Scopes) == 0 || tx.change.Scopes.Allow(tx.State, "pool/"+old.Pool.Name) {
 		return true
+	}
+
+	isDown := tx.HealthOfChecks(old.Pool, old.Endpoint, nil).Status == policy.Down
+	if !isDown && tx.ActiveControls("").EffectOn(old.Pool, old.Endpoint).Drained == "" {
+		return false
 	}
 
 	return slices.ContainsFunc(old.Pool.Endpoints, func(e policy.Endpoint) bool {
@@ -100,6 +106,39 @@ func (tx *txn) tryReplacePool(pool *policy.Pool) bool {
 		return false
 	}
 	return true
+}
+
+// findReplaced notes the gone servers that the change deletes while it gives their addresses to new machines, as a batch
+// or a document can.
+func (tx *txn) findReplaced(before *policy.State, newcomers []renames.Placed) {
+	if tx.registered != "" || tx.replaced != nil || newcomers == nil {
+		return
+	}
+
+	byAddress := map[netip.Addr][]renames.Placed{}
+	for _, p := range newcomers {
+		for _, a := range p.Endpoint.Addrs() {
+			byAddress[a] = append(byAddress[a], p)
+		}
+	}
+
+	for _, name := range slices.Sorted(slices.Values(tx.Pools.Touched(before.Pools))) {
+		for pool, e := range before.CoveredEndpoints(policy.Target{Kind: "pool", Name: name}) {
+			old := renames.Placed{Region: before.Region(e.RegionOr(pool)), Pool: pool, Endpoint: e}
+			if e.RemoveAfter == 0 || len(e.Addrs()) == 0 {
+				continue
+			}
+
+			successors := byAddress[e.Addrs()[0]]
+			isSame := func(p renames.Placed) bool {
+				same, _ := tx.CompareMachines(before.MachineOf(pool, e), tx.MachineOf(p.Pool, p.Endpoint), e.Addrs())
+				return same
+			}
+			if successors != nil && !slices.ContainsFunc(successors, isSame) && !endpointExists(tx.State, old.ID()) && tx.isGone(before, pool, e) {
+				tx.replaced = append(tx.replaced, old)
+			}
+		}
+	}
 }
 
 // withoutReplaced returns the state from before the change without the gone servers that it replaces. Against that, the

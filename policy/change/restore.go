@@ -269,6 +269,15 @@ func (tx *txn) restoreControls(from *policy.State, fresh bool) {
 		}
 
 		c.ID, c.Moved = tx.newControlID(), tx.Index
+		if c.Binding != nil && c.Binding.GoneAt != 0 && !tx.coversItsMachine(&c) {
+			tx.setAside(c)
+			continue
+		}
+		if c.Binding != nil {
+			c = withOwnBinding(c)
+			c.Binding.GoneAt = 0
+		}
+
 		what := fmt.Sprintf("the %s of %s (%s: %s)", c.Action, c.Target, c.Actor, c.Reason)
 		before := tx.Clone()
 		tx.Controls.Set(c.ID, c)

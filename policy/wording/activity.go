@@ -78,9 +78,11 @@ func DrillPhase(phase string) string {
 // ControlEnd returns the words that complete "drain of region/eu ..." for a control that is no longer in s, such as
 // "lifted" or "expired". ok is false if a drill used the control only to lower TTLs.
 func ControlEnd(s *policy.State, c policy.Control) (text string, ok bool) {
-	switch {
+	switch d, _ := s.EmptiedDrains.Get(c.ID); {
 	case c.Phase == policy.Imminent && c.Drill != "":
 		return "", false
+	case d.AwaitsMachine():
+		return "set aside, because its machine is gone; it applies again if that returns", true
 	case c.ExpiresAt != 0 && c.ExpiresAt <= s.Clock:
 		text = "expired"
 	case !c.Active():

@@ -14,7 +14,9 @@ func (log *Log) emitControls(old, next *policy.State) {
 	for id, c := range next.Controls.All {
 		was, ok := old.Controls.Get(id)
 		text := ""
-		switch {
+		switch d, _ := old.EmptiedDrains.Get(id); {
+		case d.AwaitsMachine():
+			text = wording.ControlName(next, &c) + " applies again, because its machine has returned"
 		case !ok || (was.Phase != c.Phase && c.Ramp == nil) || (c.Ramp != nil && (was.Phase == policy.Planned || was.Phase == policy.Imminent)):
 			text = controlText(next, c)
 		case was.Phase != c.Phase || was.KeptPercent() != c.KeptPercent():
