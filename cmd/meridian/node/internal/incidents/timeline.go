@@ -38,20 +38,26 @@ func (a *account) timeline(s *policy.State) []api.IncidentEvent {
 	return withoutMiddle(list)
 }
 
-// withoutMiddle shortens sorted events to maxEvents. One event replaces those in the middle, apart from operators' actions.
+// withoutMiddle shortens sorted events to maxEvents. One event replaces those in the middle, apart from operators' actions
+// if the others suffice.
 func withoutMiddle(list []api.IncidentEvent) (short []api.IncidentEvent) {
 	if len(list) <= maxEvents {
 		return list
 	}
 
-	var others []int
+	var all, others []int
 	for i, e := range list {
+		all = append(all, i)
 		if e.Kind != "operator" && e.Kind != "omitted" {
 			others = append(others, i)
 		}
 	}
 
 	n := len(list) - maxEvents + 1
+	if len(others) < n {
+		others = all
+	}
+
 	left := others[(len(others)-n+1)/2:][:n]
 	for i, e := range list {
 		if i == left[0] {
