@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// maxUnusedNames is how many former tokens are remembered although the state no longer names them. The nodes' own
+	// maxUnusedNames is the most former tokens that a search spares although the state no longer names them. The nodes' own
 	// audit logs and the text of reports still may.
 	maxUnusedNames = policy.MaxTokens
 	// pruneNamesEvery is after how many deleted tokens the state is searched for such names.
@@ -96,7 +96,12 @@ func (tx *txn) pruneFormerTokens() {
 	slices.SortStableFunc(others, byAge)
 
 	unused := slices.Concat(jobs, others)
-	for _, t := range unused[:max(0, len(unused)-maxUnusedNames)] {
+	excess := max(0, len(unused)-maxUnusedNames)
+	if excess > 0 { // down to a multiple, so that the next search is due as late as possible
+		excess += (tx.FormerTokens.Len() - excess) % pruneNamesEvery
+	}
+
+	for _, t := range unused[:excess] {
 		tx.FormerTokens.Delete(t.id)
 	}
 }

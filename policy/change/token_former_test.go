@@ -50,7 +50,7 @@ func TestUnusedNamesAreForgotten(t *testing.T) {
 	for id, want := range map[string]bool{"person": true, "job1": true, "job2": true, "job3": true, "job4": false, "0000000a": true} {
 		mustEqual(t, id+" is remembered", cl.s.FormerTokens.Has(id), want)
 	}
-	mustEqual(t, "the former tokens", cl.s.FormerTokens.Len(), maxUnusedNames+4)
+	mustEqual(t, "the former tokens", cl.s.FormerTokens.Len(), maxUnusedNames)
 }
 
 func TestJobTokensAreOneWriter(t *testing.T) {
