@@ -16,12 +16,13 @@ type FormerToken struct {
 	Name   string `json:"name"`
 	GoneAt int64  `json:"goneAt"`        // state clock
 	Job    bool   `json:"job,omitempty"` // it lived for less than a day
+	Role   string `json:"role,omitempty"`
 }
 
 // Former returns what remains of the token if it is deleted at a state clock.
 func (t Token) Former(clock int64) FormerToken {
 	revokedSoon := t.CreatedAt != 0 && clock-t.CreatedAt < int64(maxJobLife)
-	return FormerToken{Name: t.Name, GoneAt: clock, Job: t.expiresSoon() || revokedSoon}
+	return FormerToken{Name: t.Name, GoneAt: clock, Job: t.expiresSoon() || revokedSoon, Role: t.Role}
 }
 
 // expiresSoon reports whether the token was created to expire within a day.

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -27,17 +28,19 @@ func routineOf(state *policy.State, e auditlog.Entry, after map[string]json.RawM
 	byNode := strings.HasPrefix(e.Actor, "node/")
 	byLogin := strings.Contains(e.Actor, "/") && !byNode && e.Kind != "zone.update" // which has the name of a TSIG key
 	token, _ := state.Tokens.Get(e.Actor)
+	former, _ := state.FormerTokens.Get(e.Actor)
+	role := cmp.Or(token.Role, former.Role)
 
 	switch {
 	case byLogin, e.Undoes != 0, len(e.Override) > 0:
 		return ""
-	case token.Role == policy.RoleSidecar, e.Kind == "endpoint.expire", e.Kind == "control.end":
+	case role == policy.RoleSidecar, e.Kind == "endpoint.expire", e.Kind == "control.end":
 		return routineRegistration
 	case e.Kind == "control.put" && isLeaving(state, e.Actor, e.Object):
 		return routineRegistration
 	case e.Kind == "batch" && e.Reason != "": // such as meridian server remove
 		return ""
-	case all(func(edit auditlog.Edit) bool { return isRegistration(edit, after[edit.ID()]) }):
+	case all(func(edit auditlog.Edit) bool { return isRegistration(edit, after[edit.ID()], role) }):
 		return routineRegistration
 	case all(isChallengeOrSOA) && slices.ContainsFunc(e.Edits, isChallenge):
 		return routineRenewal
@@ -61,8 +64,8 @@ func isLeaving(state *policy.State, actor, target string) (registers bool) {
 }
 
 // isRegistration reports whether an edit adds or removes a single endpoint that has an owner or removeAfter. after is
-// the endpoint's new value.
-func isRegistration(edit auditlog.Edit, after json.RawMessage) bool {
+// the endpoint's new value. role is the writer's, which is not a sidecar's, or "" if it is unknown.
+func isRegistration(edit auditlog.Edit, after json.RawMessage, role string) bool {
 	if _, _, ok := edit.Endpoint(); !ok || (edit.Before != nil && edit.After != "") {
 		return false
 	}
@@ -73,7 +76,13 @@ func isRegistration(edit auditlog.Edit, after json.RawMessage) bool {
 	}
 
 	var e policy.Endpoint
-	return json.Unmarshal(value, &e) == nil && (policy.OwnerName(e.Owner) != "" || e.RemoveAfter != 0)
+	if json.Unmarshal(value, &e) != nil {
+		return false
+	}
+
+	owner := policy.OwnerName(e.Owner)
+	intervenes := role != "" && strings.HasPrefix(owner, policy.FleetOwner(""))
+	return !intervenes && (owner != "" || e.RemoveAfter != 0)
 }
 
 // isChallenge reports whether an edit is to the TXT records of an ACME challenge.

@@ -108,3 +108,35 @@ func TestOldTimesAreReadable(t *testing.T) {
 		t.Errorf("%q lacks the year", got)
 	}
 }
+
+func TestHistoryShowsAPersonsRemovalOfARegisteredServer(t *testing.T) {
+	node := loadedNode(t)
+	node.AddToken("0a1b2c3d", "secret", policy.RoleEditor)
+	for i := range 3 {
+		e := policy.Endpoint{Name: fmt.Sprint("i-", i), Address: netip.AddrFrom4([4]byte{203, 0, 113, byte(i + 101)})}
+		if _, err := node.Apply(change.Change{Actor: "0a1b2c3e", Scopes: policy.Scopes{"pool/*", "fleet/web"}, Body: change.PutEndpoint{Pool: "web-eu", Endpoint: e}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := node.Apply(change.Change{Actor: "0a1b2c3d", Reason: "bad disk", Body: change.DeleteEndpoint{Pool: "web-eu", Name: "i-1"}}); err != nil {
+		t.Fatal(err)
+	}
+
+	if out, _ := runLine(t, apiServer(t, node).URL, "history -n 2", ""); !strings.Contains(out, "bad disk") || !strings.Contains(out, "3 registrations") {
+		t.Errorf("want the removal with its reason, beside three registrations:\n%s", out)
+	}
+}
+
+func TestTokenListFoldsExpiredJobs(t *testing.T) {
+	node := loadedNode(t)
+	s := node.State().Clone()
+	for i := range 20 {
+		id := fmt.Sprintf("%08x", i)
+		s.Tokens.Set(id, policy.Token{ID: id, Name: "job", Role: policy.RoleEditor, CreatedAt: s.Clock - 2, ExpiresAt: s.Clock - 1})
+	}
+	node.SetState(s)
+
+	if out, _ := runLine(t, apiServer(t, node).URL, "token list", ""); strings.Contains(out, "job") || !strings.Contains(out, "20 tokens that lived under a day") {
+		t.Errorf("want one line for the expired tokens:\n%s", out)
+	}
+}

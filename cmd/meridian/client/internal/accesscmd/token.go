@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -140,7 +141,8 @@ earlier leave that column empty.`,
 			}, func(out io.Writer, list api.TokenList) {
 				var rows [][]string
 				slices.SortStableFunc(list.Items, func(a, b api.Token) int { return strings.Compare(a.Name, b.Name) })
-				for _, t := range list.Items {
+				listed, folded := foldExpiredJobs(list.Items)
+				for _, t := range listed {
 					expires := cli.FormatTimeOrDash(t.ExpiresAt)
 					if t.Expired {
 						expires += " (expired)"
@@ -148,9 +150,26 @@ earlier leave that column empty.`,
 					rows = append(rows, []string{t.Id, cli.OrDash(t.Name), string(t.Role), cli.OrDash(strings.Join(t.Scopes, " ")), cli.FormatTimeOrDash(t.CreatedAt), cmp.Or(t.CreatedByName, t.CreatedBy, "-"), expires, cli.OrDash(t.Admits)})
 				}
 				cli.PrintTable(out, []string{"ID", "NAME", "ROLE", "SCOPES", "CREATED", "BY", "EXPIRES", "ADMITS"}, rows)
+				if folded > 0 {
+					fmt.Fprintf(out, "%d tokens that lived under a day have expired; -o json lists them.\n", folded)
+				}
 			})
 		},
 	}
+}
+
+// foldExpiredJobs returns some tokens without the expired ones that lived under a day, and the number of those. It leaves
+// a few alone, because only pipelines make many.
+func foldExpiredJobs(tokens []api.Token) (listed []api.Token, folded int) {
+	const few = 10
+
+	listed = slices.DeleteFunc(slices.Clone(tokens), func(t api.Token) bool {
+		return t.Expired && t.ExpiresAt.Sub(t.CreatedAt) < 24*time.Hour
+	})
+	if folded = len(tokens) - len(listed); folded <= few {
+		return tokens, 0
+	}
+	return listed, folded
 }
 
 func tokenRevokeCommand(g *cli.GlobalFlags) *cobra.Command {
