@@ -1,4 +1,4 @@
-import { Button } from '@mantine/core'
+import { Button, Text } from '@mantine/core'
 import { useState } from 'react'
 
 const firstRows = 20
@@ -9,8 +9,23 @@ export function useNewest(filter?: string) {
   return { limit: all || filter ? undefined : firstRows, showAll: () => setAll(true) }
 }
 
-/** Loads the rest of a list, if there is `more`. */
-export function Older({ what, more, show }: { what: string; more?: boolean; show: () => void }) {
+interface OlderProps {
+  what: string
+  more?: boolean
+  full?: boolean
+  show?: () => void
+}
+
+/** Loads the rest of a list, if there is `more`. Otherwise it says if the history is `full`, and so has lost its oldest items. */
+export function Older({ what, more, full, show }: OlderProps) {
+  if (!more && full) {
+    return (
+      <Text size="sm" c="dimmed" mt="xs">
+        Older {what} may be missing, because their number has reached its limit.
+      </Text>
+    )
+  }
+
   if (!more) return null
   return (
     <Button size="compact-sm" variant="default" mt="xs" w="fit-content" onClick={show}>

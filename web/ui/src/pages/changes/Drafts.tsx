@@ -8,6 +8,7 @@ import { CopyAs } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
+import { Older } from '../../shared/Older'
 import { Loaded, Page } from '../../shared/Page'
 import { StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
@@ -41,6 +42,7 @@ export default function Drafts() {
           </EmptyState>
         ) : <DataTable label="Drafts" rows={body.items} columns={columns} id={(d) => d.id} sortBy={{ key: 'at' }} open={(d) => void navigate({ to: '/changes/drafts/$id', params: { id: d.id } })} filter={{ value: q ?? '', set: (v) => void navigate({ search: { q: v || undefined }, replace: true }), placeholder: 'Title, author, state' }} />}
       </Loaded>
+      <Older what="drafts" full={drafts.data?.body.full} />
     </Page>
   )
 }

@@ -33,7 +33,7 @@ export function NodeAudit() {
     <Panel title="Local audit log" note="refused requests, emergency (break-glass) actions and local backups on this node">
       <Loaded of={q}>{({ body }) => body.items.length === 0 ? <Text size="sm" c="dimmed">This node has recorded no refused requests and no emergency actions.</Text>
         : <DataTable label="Local audit log" rows={body.items.map((a, i) => ({ ...a, i }))} columns={columns} id={(a) => String(a.i)} height="360px" />}</Loaded>
-      <Older what="entries" more={q.data?.body.more} show={showAll} />
+      <Older what="entries" more={q.data?.body.more} full={q.data?.body.full} show={showAll} />
     </Panel>
   )
 }

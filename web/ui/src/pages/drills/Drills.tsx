@@ -98,7 +98,7 @@ export default function Drills() {
               {plan && <Text size="sm">Showing runs of <b className="mono">{plan}</b>. <Anchor component="button" size="sm" onClick={() => set({ plan: undefined })}>Show all</Anchor></Text>}
               <DataTable label="Past drills" rows={more ? history.slice(0, limit) : history} columns={past} id={(r) => r.id} sortBy={{ key: 'at' }} filter={{ value: q ?? '', set: (v) => set({ q: v || undefined }), placeholder: 'Plan, target, result' }}
                 open={(r) => void (r.report ? navigate({ to: '/drills/reports/$id', params: { id: r.id } }) : navigate({ to: '/drills/$id', params: { id: r.id } }))} />
-              <Older what="runs" more={more} show={showAll} />
+              <Older what="runs" more={more} full={reports.data?.body.full} show={showAll} />
             </Stack>
           </Panel>
         )}

@@ -108,7 +108,7 @@ export default function Incidents() {
             )
           }
         </Loaded>
-        <Older what="failovers" more={reports.data?.body.more} show={showAll} />
+        <Older what="failovers" more={reports.data?.body.more} full={reports.data?.body.full} show={showAll} />
       </Panel>
     </Page>
   )
