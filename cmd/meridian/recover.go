@@ -38,7 +38,7 @@ addresses in each node's cluster.join and start them. Nothing is lost.`,
 		Example: "  sudo meridian recover --config /etc/meridian/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, _, err := loadConfig(file, nil)
+			loaded, err := loadConfig(file, nil)
 			if err != nil {
 				return err
 			}
@@ -47,6 +47,9 @@ addresses in each node's cluster.join and start them. Nothing is lost.`,
 			if err != nil {
 				return err
 			}
+
+			loaded.logFallback(log)
+			cfg := loaded.cfg
 
 			r, err := node.NewRecovery(cmd.Context(), *cfg, log)
 			if err != nil {

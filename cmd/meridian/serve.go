@@ -87,7 +87,8 @@ current binary and configuration file, and takes over once it is serving.`,
 				host.ClearReloadError()
 			}
 
-			cfg, text, configErr := loadConfig(file, check)
+			loaded, configErr := loadConfig(file, check)
+			cfg := loaded.cfg
 			logs, closeOutput := queueOutput(cmd.Root(), wantsJSON(cfg, file))
 			defer closeOutput()
 
@@ -97,6 +98,7 @@ current binary and configuration file, and takes over once it is serving.`,
 			}
 
 			log := slog.New(logs.Handler(threshold))
+			loaded.logFallback(log)
 			warnOfOwner(log, cfg.DataDir)
 			arrangeClockCheck(log, cfg)
 
@@ -115,7 +117,7 @@ current binary and configuration file, and takes over once it is serving.`,
 				DroppedLines: logs.Dropped, ConfigFile: file,
 				Answers: func(sockets []*os.File) {
 					served.Store(true)
-					saveLastGood(text, log)
+					saveLastGood(loaded.text, log)
 					if err := notifySystemdReady(sockets); err != nil {
 						log.Warn("cannot notify systemd that this process is ready", "error", err)
 					}

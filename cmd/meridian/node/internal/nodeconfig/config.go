@@ -247,7 +247,7 @@ func (c *Config) setDefaults() {
 
 	c.Probing.Reference = slices.Clone(c.Probing.Reference)
 	for i, target := range c.Probing.Reference {
-		if _, _, err := net.SplitHostPort(target); err == nil && !strings.Contains(target, "/") {
+		if host, _, err := net.SplitHostPort(target); err == nil && host != "" && !strings.Contains(target, "/") {
 			c.Probing.Reference[i] = "tcp://" + target
 		}
 	}
@@ -324,7 +324,7 @@ func (c *Config) Validate() error {
 
 	for i, r := range c.Probing.Reference {
 		addr, ok := strings.CutPrefix(r, "tcp://")
-		if !ok || strings.HasPrefix(addr, ":") {
+		if !ok {
 			p.Add(fmt.Sprintf("/probing/reference/%d", i), "%q is not a reference target (an address that the node contacts to test its own network); write tcp://ADDRESS:PORT", r)
 			continue
 		}

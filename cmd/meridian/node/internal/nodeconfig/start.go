@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // CheckStart returns an error if this machine cannot give a valid configuration what it needs to start: its data
@@ -29,13 +30,73 @@ func CheckStart(c, running Config) error {
 			return fmt.Errorf("api.tls: %w", host.Explain(err))
 		}
 	}
-	return checkListeners(listenAddresses(c), listenAddresses(running))
+
+	held := listenAddresses(running)
+	if err := checkOverlaps(c, held); err != nil {
+		return err
+	}
+	return checkListeners(listenAddresses(c), held)
+}
+
+// A listener is an address with the setting that names it.
+type listener struct{ setting, addr string }
+
+// listeners returns all listeners of a member.
+func listeners(c Config) (list []listener) {
+	add := func(setting string, addrs ...string) {
+		for _, addr := range addrs {
+			if addr != "" {
+				list = append(list, listener{setting, addr})
+			}
+		}
+	}
+
+	add("api.listen", c.API.Listen)
+	add("api.loopback", c.API.Loopback)
+	add("cluster.listen", c.Cluster.Listen)
+	add("dns.listen", c.DNS.Listen...)
+	add("dns.tls.listen", c.DNS.TLS.Listen...)
+	return list
+}
+
+// covers reports whether l takes the port of other, on its address.
+func (l listener) covers(other listener) bool {
+	name, port, _ := net.SplitHostPort(l.addr)
+	_, otherPort, _ := net.SplitHostPort(other.addr)
+	if port != otherPort || port == "0" {
+		return false
+	}
+
+	ip, _ := ValidateAddress(new(apierr.Problems), "", l.addr)
+	otherIP, _ := ValidateAddress(new(apierr.Problems), "", other.addr)
+	if ip.IsUnspecified() {
+		oneFamily := name != "" && strings.HasPrefix(l.setting, "dns.")
+		return !oneFamily || ip.Is4() == otherIP.Is4()
+	}
+	return l.addr == other.addr || (ip.IsValid() && ip == otherIP)
+}
+
+// checkOverlaps returns an error if two settings need the same port. Opening them cannot show that while the running member
+// holds it.
+func checkOverlaps(c Config, held []string) error {
+	list := listeners(c)
+	for _, a := range list {
+		for _, b := range list {
+			coexist := a.addr != b.addr && slices.Contains(held, a.addr) && slices.Contains(held, b.addr)
+			if a.setting != b.setting && !coexist && a.covers(b) {
+				return fmt.Errorf("%s (%s) and %s (%s) overlap; give one of them another port", a.setting, a.addr, b.setting, b.addr)
+			}
+		}
+	}
+	return nil
 }
 
 // listenAddresses returns all addresses on which a member listens.
-func listenAddresses(c Config) []string {
-	list := slices.Concat([]string{c.API.Listen, c.API.Loopback, c.Cluster.Listen}, c.DNS.Listen, c.DNS.TLS.Listen)
-	return slices.DeleteFunc(list, func(addr string) bool { return addr == "" })
+func listenAddresses(c Config) (addrs []string) {
+	for _, l := range listeners(c) {
+		addrs = append(addrs, l.addr)
+	}
+	return addrs
 }
 
 // checkListeners opens the wanted addresses together, and closes them again. The ports of the held ones may be in use.
@@ -45,9 +106,9 @@ func checkListeners(wanted, held []string) error {
 			continue
 		}
 
-		listener, err := net.Listen(networkOf(addr), addr)
+		socket, err := net.Listen(networkOf(addr), addr)
 		if err == nil {
-			defer listener.Close()
+			defer socket.Close()
 			continue
 		}
 
