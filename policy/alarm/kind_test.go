@@ -38,6 +38,7 @@ func TestWhoHears(t *testing.T) {
 		{CompileFailed.New(""), warning, true, true},
 		{SigningFailed.New(""), warning, true, true},
 		{ChangesLost.New(""), critical, true, true},
+		{ConfigBroken.New(""), warning, true, true},
 		{FileBroken.New("a file cannot be loaded, so " + WithoutPlaces), warning, true, true},
 		{FileBroken.New("a file cannot be loaded, so this node does not serve the API"), warning, true, false},
 		{FileBroken.Mild().New("this node uses its last good copy"), warning, false, false},

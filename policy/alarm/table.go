@@ -276,7 +276,7 @@ var (
 		Remedy: "Replace the file, which needs no restart.",
 	})
 	ConfigBroken = declare(Kind{
-		Code: "config-broken", Severity: warning,
+		Code: "config-broken", Severity: warning, Audience: Receivers, OnEdges: AsOnVoters,
 		Meaning: "A member could not start again with its present node.yaml or Helm values. It runs on with its earlier settings.",
 		Remedy:  "Correct them before a restart or an upgrade.",
 	})

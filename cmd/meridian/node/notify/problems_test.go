@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -104,6 +105,20 @@ func TestLostChangesPageAtOnce(t *testing.T) {
 	n.ObserveProblems(Problems{}, time.Unix(2, 0)) // as while the node restarts
 	if got := noticesOf(n, "alarm/changes-lost"); len(got) != 1 {
 		t.Errorf("got %+v, want one notice that stays open", got)
+	}
+}
+
+func TestLowMemoryAndBrokenConfigWarn(t *testing.T) {
+	n := newTestCluster(t, 1, webhookTo(newFakeReceiver(t))).addNotifier()
+	now := time.Unix(1000, 0)
+	p := Problems{Alarms: []policy.Alarm{alarm.MemoryLow.New("nearly full"), alarm.ConfigBroken.New("ns1: bad value", "ns1")}}
+
+	n.ObserveProblems(p, now)
+	n.ObserveProblems(p, now.Add(holdFor))
+	for _, a := range p.Alarms {
+		if got := noticesOf(n, "alarm/"+a.Code); len(got) != 1 || got[0].Severity != notification.Warning {
+			t.Errorf("want one warning of %s, got %+v", a.Code, got)
+		}
 	}
 }
 
