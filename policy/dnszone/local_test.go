@@ -10,6 +10,9 @@ func TestIsLocal(t *testing.T) {
 		"NS1.Local":                                              true,
 		"ns1.local.example.com":                                  false,
 		"ns1.us.svc.example.com":                                 false,
+		"ns-1.eu.svc.example.com":                                false,
+		"ns-1.dns.eu.svc.example.com":                            false,
+		"ns-dns.a.eu.svc.example.com":                            false,
 		"ns1.nonlocal":                                           false,
 	} {
 		if got := MustName(name).IsLocal(); got != want {
