@@ -88,6 +88,8 @@ type FeatureStatus struct {
 	Able     int             `json:"able"`               // the highest level that every member can apply
 	Behind   []string        `json:"behind,omitempty"`   // members that support less than the responding node
 	RaisedIn *units.Duration `json:"raisedIn,omitempty"` // time until the leader raises Level to Able; nil if it will not, or if unknown
+
+	Unrecorded []string `json:"unrecorded,omitempty"` // those in Behind that have been upgraded, and have yet to record it
 }
 
 // FailureTolerance counts how many more members the cluster can lose before it lacks a quorum. A negative number is how many

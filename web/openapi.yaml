@@ -9359,6 +9359,7 @@ components:
         level: {type: integer, description: The active level.}
         able: {type: integer, description: The highest level that all members support.}
         behind: {type: array, items: {type: string}, description: Members that support a lower level than this node.}
+        unrecorded: {type: array, items: {type: string}, description: 'Those in `behind` that have just been upgraded, and have yet to record it.'}
         raisedIn: {$ref: '#/components/schemas/Duration', description: 'The time until the leader activates `able` automatically. Absent if no upgrade is pending or no leader reports one.'}
       examples: [{"level": 7, "able": 8, "raisedIn": "23h59m"}]
     UpgradePreview:

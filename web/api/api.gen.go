@@ -4375,6 +4375,9 @@ type FeatureStatus struct {
 	//
 	// Examples: 30s
 	RaisedIn Duration `json:"raisedIn,omitempty,omitzero"`
+
+	// Unrecorded Those in `behind` that have just been upgraded, and have yet to record it.
+	Unrecorded []string `json:"unrecorded,omitempty,omitzero"`
 }
 
 // FirstEffect The effect in the first seconds, until new endpoints have a verdict. It is present only if it differs from the later one, which may be that nobody moves.

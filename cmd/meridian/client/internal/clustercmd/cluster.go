@@ -253,7 +253,7 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus, allEdges bool) {
 	}
 
 	if f := s.Feature; f != nil {
-		fmt.Fprintln(w, featureLevelText(*f, s))
+		fmt.Fprintln(w, featureLevelText(*f))
 	}
 
 	listed := membersToList(s, allEdges)

@@ -107,14 +107,8 @@ func removalAdvice(s api.ClusterStatus) (text string) {
 }
 
 // featureLevelText describes the active feature level, and what the next level is waiting for.
-func featureLevelText(f api.FeatureStatus, s api.ClusterStatus) string {
-	versions := map[string]string{}
-	for _, m := range s.Members {
-		versions[m.Node] = m.Version
-	}
-
-	// A member takes a few seconds to record its new version.
-	upgraded := func(node string) bool { return versions[node] != "" && versions[node] == versions[s.Node] }
+func featureLevelText(f api.FeatureStatus) string {
+	upgraded := func(node string) bool { return slices.Contains(f.Unrecorded, node) }
 	old := slices.DeleteFunc(slices.Clone(f.Behind), upgraded)
 
 	text := fmt.Sprintf("feature level %d", f.Level)

@@ -7,15 +7,11 @@ import (
 )
 
 func TestUpgradedMemberIsNotAskedToUpgrade(t *testing.T) {
-	s := api.ClusterStatus{Node: "ns1", Members: []api.MemberStatus{
-		{Node: "ns1", Version: "v2"}, {Node: "new", Version: "v2"}, {Node: "old", Version: "v1"}, {Node: "off"},
-	}}
-
 	for want, behind := range map[string][]string{
 		"feature level 7; the upgrade of new is not recorded yet":     {"new"},
 		"feature level 7; to reach the next level, upgrade: off, old": {"new", "off", "old"},
 	} {
-		if got := featureLevelText(api.FeatureStatus{Level: 7, Able: 7, Behind: behind}, s); got != want {
+		if got := featureLevelText(api.FeatureStatus{Level: 7, Able: 7, Behind: behind, Unrecorded: []string{"new"}}); got != want {
 			t.Errorf("text = %q, want %q", got, want)
 		}
 	}

@@ -198,6 +198,9 @@ func featureStatus(s *policy.State, leader string, replies []rpc.Reply[rpc.Statu
 			f.Able = min(f.Able, s.Feature)
 			f.Behind = append(f.Behind, r.Node)
 		}
+		if r.Value.Reachable && r.Value.Able >= feature.Latest && slices.Contains(f.Behind, r.Node) {
+			f.Unrecorded = append(f.Unrecorded, r.Node)
+		}
 		if r.Node == leader {
 			f.RaisedIn = r.Value.RaisedIn
 		}
