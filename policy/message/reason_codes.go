@@ -18,6 +18,7 @@ const (
 	ControlBack     = "control-back"     // a restore brought a control back
 	NotMember       = "not-a-member"     // the calling node was removed from the cluster
 	LeftBehind      = "left-behind"      // the cluster was recovered without the calling node
+	NameAlive       = "name-alive"       // a joiner has the name of a member that may still be running
 	OwnerChanged    = "owner-changed"    // a write took an object or endpoint from its owner
 	OwnedChanged    = "owned-changed"    // a write that names no owner changed something that has one
 	OwnedKept       = "owned-kept"       // objects or endpoints that a write omits were kept, because they have an owner

@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 const (
@@ -256,8 +256,8 @@ func (m *machine) confirmSmall(ctx context.Context, figures string) error {
 
 // explainRetry is like explainJoin for an attempt that is repeated. It gives no advice on a name that may soon be free.
 func (m *machine) explainRetry(err error, token joinToken) error {
-	if holder, _, taken := strings.Cut(err.Error(), ", so that name is taken"); taken {
-		return fmt.Errorf("%s. If it has just stopped, this one takes its place once it has been silent for 10 s", holder)
+	if refusal, ok := errors.AsType[*apierr.Error](err); ok && refusal.GetCode() == message.NameAlive {
+		return fmt.Errorf("a member %q is in the cluster and alive. If it has just stopped, this one takes its place once the others notice", m.cfg.Node)
 	}
 	return m.explainJoin(err, token)
 }

@@ -119,10 +119,10 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, former peer.Cre
 			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, `the name %q is taken by a cluster member with another role (node or agent); set a different name in the "node" setting, or remove that member (meridian cluster remove %s)`, member.Node, member.Node)
 		}
 		if member.Agent && m.mayBeRunning(id) {
-			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, `an agent %q is in the cluster and alive at %s, so that name is taken; give the joining agent another name in its "node" setting`, member.Node, member.Cluster)
+			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, `an agent %q is in the cluster and alive at %s, so that name is taken; give the joining agent another name in its "node" setting`, member.Node, member.Cluster).WithCode(message.NameAlive)
 		}
 		if id != r.Replaces && m.mayBeRunning(id) {
-			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, `a node %q is in the cluster and alive at %s, so that name is taken; give the joining node another name in its "node" setting`, member.Node, member.Cluster)
+			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, `a node %q is in the cluster and alive at %s, so that name is taken; give the joining node another name in its "node" setting`, member.Node, member.Cluster).WithCode(message.NameAlive)
 		}
 
 		if id != r.Replaces {
