@@ -161,6 +161,7 @@ func TestMembersFindTheCluster(t *testing.T) {
 		"an agent's join address is gone":    "join v2, join a3, move v1, start a3",
 		"an edge misses a rekey and a move":  "join e2, stop e2, rekey, move-voters, start e2",
 		"edges miss a rekey, then a recover": "join e2, join e3, stop e2, stop e3, rekey, recover v1, start e2, start e3",
+		"an edge misses only a second rekey": "join e2, rekey, stop e2, rekey, recover v1, start e2",
 		"an old disk knows only an edge":     "join v2, join v3, join e4, replace v1, move-voters, revive v1",
 		"a moved voter knows only an edge":   "join v2, join v3, join e4, stop v3, move-voters, move v3",
 	} {
@@ -168,6 +169,34 @@ func TestMembersFindTheCluster(t *testing.T) {
 			t.Parallel()
 			newFleet(t).play(steps)
 		})
+	}
+}
+
+// A disk from before a rekey still knows the old token. A cluster recovered from it must not make a node give up its log.
+func TestOldTokenProvesNoRecovery(t *testing.T) {
+	tier.Long(t, "it starts real nodes")
+	f := newFleet(t)
+	oldToken := f.token
+	f.play("join v2, join v3, replace v3, rekey")
+
+	v1, lost := f.members[0], f.members[2]
+	for _, m := range f.members {
+		f.halt(m)
+	}
+
+	recoverCluster(t, lost.cfg)
+	f.run(lost, "")
+	f.leader()
+
+	v1.cfg.Cluster.Join = []string{lost.cfg.Cluster.Listen}
+	f.run(v1, oldToken)
+
+	logged := func(phrase string) bool { return strings.Contains(v1.log.last(1000), phrase) }
+	const doubts, gaveUp = "cannot prove that it took part in the last rekey", "rejoining the cluster with a new id"
+	f.await("v1 judges the refusal", func() bool { return logged(doubts) || logged(gaveUp) })
+
+	if logged(gaveUp) {
+		t.Errorf("v1 has set its log aside:\n%s", v1.log.last(20))
 	}
 }
 

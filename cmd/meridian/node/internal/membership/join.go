@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
@@ -27,7 +28,7 @@ func (m *Manager) joinCluster(ctx context.Context, id string) error {
 		if p := m.problemText.Load(); p != nil { // it was a member before
 			return apierr.Errorf(apierr.Invalid, "%s", *p)
 		}
-		return apierr.Errorf(apierr.Invalid, "joining %s needs the cluster's token in MERIDIAN_TOKEN; create one on any node with sudo meridian token create join --role node --expires-in 1h. Or run meridian join", strings.Join(m.joinAddrs(), ", "))
+		return apierr.Errorf(apierr.Invalid, "joining %s needs the cluster's token in MERIDIAN_TOKEN; %s", strings.Join(m.joinAddrs(), ", "), tokenAdvice())
 	}
 
 	for !proof || !m.knowsOthers() { // keep serving the journal; the remedy has been logged
@@ -63,6 +64,14 @@ func (m *Manager) joinCluster(ctx context.Context, id string) error {
 		m.Log.Warn("this node has not joined yet; retrying", "error", err)
 		return false, err
 	})
+}
+
+// tokenAdvice returns the remedy for a new node without a token.
+func tokenAdvice() string {
+	if host.UnderChart() {
+		return "put it into the Secret that the Helm value tokenSecret names"
+	}
+	return "create one on any node with sudo meridian token create join --role node --expires-in 1h. Or run meridian join"
 }
 
 // joinAddrs returns the addresses at which to ask for admission, in order.
@@ -101,16 +110,9 @@ func jitter(d time.Duration) time.Duration {
 
 // joinAt makes one attempt to join through the node at addr, and stores the identity that it issues.
 func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
-	request := joinRequest(m.Config, id, nil)
-	request.Memory = m.Memory
-	request.Replaces = m.previousID()
-
-	key, reply, err := m.requestJoin(ctx, addr, request)
+	key, reply, err := m.seekAdmission(ctx, addr, id)
 	if err != nil {
 		return err
-	}
-	if was := m.State().Cluster.ID; was != "" && was != reply.ClusterID {
-		return apierr.Errorf(apierr.Conflict, "%s is in cluster %s, but the data on this node's disk belongs to cluster %s; to join the other cluster, empty this node's data directory, after copying any backups out of it", addr, reply.ClusterID, was)
 	}
 	if err := m.Trust.Joined(id, key, reply); err != nil {
 		return err
@@ -132,6 +134,21 @@ func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 	m.ID.Set(id)
 	m.Log.Info("this node has joined the cluster", "cluster", reply.ClusterID, "at", addr)
 	return nil
+}
+
+// seekAdmission asks the node at addr to admit this one under id, and checks that it speaks for this node's cluster.
+func (m *Manager) seekAdmission(ctx context.Context, addr, id string) (key []byte, reply peer.JoinReply, err error) {
+	request := joinRequest(m.Config, id, nil)
+	request.Memory = m.Memory
+	request.Replaces = m.previousID()
+
+	if key, reply, err = m.requestJoin(ctx, addr, request); err != nil {
+		return nil, reply, err
+	}
+	if was := m.State().Cluster.ID; was != "" && was != reply.ClusterID {
+		return nil, reply, apierr.Errorf(apierr.Conflict, "%s is in cluster %s, but the data on this node's disk belongs to cluster %s; to join the other cluster, empty this node's data directory, after copying any backups out of it", addr, reply.ClusterID, was)
+	}
+	return key, reply, nil
 }
 
 // joinRequest returns the request by which a node with the given configuration asks to be admitted under id.

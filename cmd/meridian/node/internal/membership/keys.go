@@ -49,10 +49,7 @@ func (m *Manager) joinProof(s *policy.State, r peer.JoinRequest, former peer.Cre
 func (m *Manager) checkSuccession(addr string, reply peer.JoinReply) error {
 	s := m.State()
 	c := s.Cluster
-	if c.Rekey == nil || c.ID != reply.ClusterID { // the caller refuses another cluster
-		return nil
-	}
-	if m.tokenAdmits(s) {
+	if m.tokenSuffices(s) || c.ID != reply.ClusterID { // the caller refuses another cluster
 		return nil
 	}
 
@@ -62,6 +59,11 @@ func (m *Manager) checkSuccession(addr string, reply peer.JoinReply) error {
 	}
 	return apierr.Errorf(apierr.Conflict, "the node at %s cannot prove that it took part in the last rekey; start this node with the admin token "+
 		"that the rekey showed. If that fails too, the other node is the lost one, or its disk has gone back to a snapshot", addr)
+}
+
+// tokenSuffices reports whether a node that knows this node's token needs no further proof.
+func (m *Manager) tokenSuffices(s *policy.State) bool {
+	return s.Cluster.Rekey == nil || m.tokenAdmits(s)
 }
 
 // tokenAdmits reports whether a state has the verifier of this node's token.
@@ -91,12 +93,31 @@ func (m *Manager) HandleRefusal(ctx context.Context) {
 		if err == nil {
 			return
 		}
-		if peer.IsLeftBehind(err, m.ID.Get()) {
-			m.CheckRemoved(err, addr)
-			return
+
+		if refusal := err; peer.IsLeftBehind(refusal, m.ID.Get()) {
+			if err = m.checkRecovered(ctx, addr); err == nil {
+				m.CheckRemoved(refusal, addr)
+				return
+			}
 		}
 		m.Log.Warn("could not join again with MERIDIAN_TOKEN; retrying", "at", addr, "error", err)
 	}
+}
+
+// checkRecovered returns an error unless the node at addr, which has answered a token with the news of a recovery, may be
+// believed. Only an admission carries proof of a rekey, so this node asks for one under its next ID, and keeps nothing of it.
+func (m *Manager) checkRecovered(ctx context.Context, addr string) error {
+	if m.tokenSuffices(m.State()) {
+		return nil
+	}
+
+	id, err := m.Dir.ReserveID()
+	if err != nil {
+		return err
+	}
+
+	_, _, err = m.seekAdmission(ctx, addr, id)
+	return err
 }
 
 // AddRefusalAlarm raises an alarm if this node cannot authenticate with any other.

@@ -367,7 +367,7 @@ func (m *Manager) VoterAddrs() (addrs []string) {
 	return addrs
 }
 
-// knowsOthers reports whether this node has heard of another that could admit it.
+// knowsOthers reports whether this node has heard of another that could admit it. An edge cannot.
 func (m *Manager) knowsOthers() bool {
-	return len(m.OtherVoters())+len(m.Config.Cluster.Join)+len(m.Trust.RosterAddrs()) > 0 || m.recoveredPeer.Load() != nil
+	return len(m.VoterAddrs())+len(m.Config.Cluster.Join)+len(m.Trust.RosterAddrs()) > 0 || m.recoveredPeer.Load() != nil
 }
