@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -22,6 +23,9 @@ func CheckStart(c, running Config) error {
 	if c.DataDir != running.DataDir {
 		if err := host.CheckPath(c.DataDir, true); err != nil {
 			return fmt.Errorf("dataDir: %w", err)
+		}
+		if files, _ := os.ReadDir(c.DataDir); len(files) == 0 && running.DataDir != "" {
+			return fmt.Errorf("dataDir: %s is empty or missing, so this member would start without its data, which is in %s", c.DataDir, running.DataDir)
 		}
 	}
 
@@ -112,13 +116,22 @@ func checkListeners(wanted, held []string) error {
 			continue
 		}
 
-		port := addr[strings.LastIndex(addr, ":")+1:]
-		ownPort := slices.ContainsFunc(held, func(other string) bool { return strings.HasSuffix(other, ":"+port) })
+		ownPort := slices.ContainsFunc(held, func(other string) bool { return mayCollide(addr, other) })
 		if !ownPort || !errors.Is(err, syscall.EADDRINUSE) {
 			return err
 		}
 	}
 	return nil
+}
+
+// mayCollide reports whether two addresses have one port, and are not plainly different IP addresses.
+func mayCollide(a, b string) bool {
+	hostA, portA, _ := net.SplitHostPort(a)
+	hostB, portB, _ := net.SplitHostPort(b)
+	ipA, ipB := net.ParseIP(hostA), net.ParseIP(hostB)
+
+	specific := ipA != nil && ipB != nil && !ipA.IsUnspecified() && !ipB.IsUnspecified()
+	return portA == portB && (!specific || ipA.Equal(ipB))
 }
 
 // networkOf returns the network in which a listener takes only the family of its address.

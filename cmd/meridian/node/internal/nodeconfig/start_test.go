@@ -14,6 +14,7 @@ func TestCheckStart(t *testing.T) {
 	defer other.Close()
 
 	taken := Config{API: API{Listen: other.Addr().String()}}
+	_, port, _ := net.SplitHostPort(taken.API.Listen)
 	for name, c := range map[string]struct {
 		cfg, running Config
 		ok           bool
@@ -21,6 +22,9 @@ func TestCheckStart(t *testing.T) {
 		"a free port":           {cfg: Config{API: API{Listen: "127.0.0.1:0"}}, ok: true},
 		"another's port":        {cfg: taken},
 		"its own port":          {cfg: taken, running: taken, ok: true},
+		"another's address":     {cfg: taken, running: Config{API: API{Listen: "127.0.0.2:" + port}}},
+		"a mistyped dataDir":    {cfg: Config{DataDir: t.TempDir() + "/dtaa"}, running: Config{DataDir: t.TempDir()}},
+		"a moved dataDir":       {cfg: Config{DataDir: "."}, running: Config{DataDir: t.TempDir()}, ok: true},
 		"a missing certificate": {cfg: Config{API: API{TLS: &TLS{Cert: "/missing", Key: "/missing"}}}},
 	} {
 		if err := CheckStart(c.cfg, c.running); (err == nil) != c.ok {
