@@ -297,8 +297,13 @@ func liftControls(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 	return err
 }
 
-// printRecreation prints the commands that bring back a lifted control, one for each of its targets.
+// printRecreation prints the commands that bring back a lifted control, one for each of its targets. Nothing brings back
+// one whose servers are gone.
 func printRecreation(w io.Writer, v api.Control) {
+	if v.Covers != nil && v.Covers.Count == 0 {
+		return
+	}
+
 	for _, v.Target = range append([]string{v.Target}, v.Also...) {
 		cli.PrintUndo(w, recreateArgs(v)...)
 	}
