@@ -58,9 +58,11 @@ func (f *fleet) take(verb, name string) {
 		f.token = startRekey(f.t, n)
 		f.await("the rekey is done", func() bool { return !n.State().Cluster.Rekey.Running() })
 	case "recover":
-		for _, voter := range f.where(isRunningVoter) {
+		for _, voter := range f.where(func(other *fleetMember) bool { return isRunningVoter(other) && other != m }) {
 			f.halt(voter)
 		}
+
+		f.halt(m) // last, because recover refuses a node that has less than an edge
 		recoverCluster(f.t, m.cfg)
 		f.run(m, "")
 	default:
@@ -234,8 +236,15 @@ func TestSmallNodeIsAskedFirst(t *testing.T) {
 		}
 
 		_, err = e.Join(t.Context(), n.cfg.Cluster.Listen, f.token, func(error) {})
-		_, admitted := nodetest.MemberOf(n, "v2")
-		if err != answer || admitted != (answer == nil) || len(asked) != 1 || !strings.Contains(asked[0], "v2 has room for 64 MiB") {
+		isAdmitted := func() bool {
+			_, ok := nodetest.MemberOf(n, "v2")
+			return ok
+		}
+		if err == nil {
+			f.await("v2 is a member", isAdmitted)
+		}
+
+		if admitted := isAdmitted(); err != answer || admitted != (answer == nil) || len(asked) != 1 || !strings.Contains(asked[0], "v2 has room for 64 MiB") {
 			t.Errorf("with the answer %v: error %v, admitted %t, asked %q", answer, err, admitted, asked)
 		}
 	}
