@@ -80,7 +80,8 @@ func TestAge(t *testing.T) {
 var liveLists = []string{"/controls", "/servers", "/targets", "/health", "/pool-health", "/pools/web", "/sources", "/load", "/status", "/tokens"}
 
 // listLengths returns the length of each list in the responses of liveLists. It counts neither the person's token nor
-// expired ones, which stay listed for a time that the benchmark does not let pass.
+// expired ones, which stay listed for a time that the benchmark does not let pass. Nor does it count advice, because
+// the status rightly says that so fast a pace turns the audit log over.
 func (f *fleet) listLengths() map[string]int {
 	lengths := map[string]int{}
 	var count func(at string, v any)
@@ -93,7 +94,7 @@ func (f *fleet) listLengths() map[string]int {
 		case []any:
 			lengths[at] = len(slices.DeleteFunc(v, func(item any) bool {
 				fields, _ := item.(map[string]any)
-				return fields["expired"] == true || fields["name"] == personName
+				return fields["expired"] == true || fields["advice"] == true || fields["name"] == personName
 			}))
 		}
 	}
