@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -28,8 +29,10 @@ import (
 //go:embed demo_zone.txt
 var demoZone []byte
 
-// demoRules completes demo_config.yaml, which tests also apply to earlier releases.
-const demoRules = "safetyRules: [{name: keep-names, maxRemoved: 20%}]\n"
+// demoExtras completes demo_config.yaml, which tests also apply to earlier releases.
+//
+//go:embed demo_extras.yaml
+var demoExtras []byte
 
 //go:embed demo_config.yaml
 var demoDocument []byte
@@ -45,7 +48,7 @@ var demoRegions = []struct {
 	{"ap-southeast", "165.21.0.1", "Singapore", "127.0.3.1", "127.0.0.1:5303", "127.0.0.1:8082", "127.0.0.1:7303"},
 }
 
-// demoFaultsAddr is the address of the server that breaks and heals backends.
+// demoFaultsAddr is the address of the server that breaks and heals backends, and has the status page.
 const demoFaultsAddr = "127.0.0.1:8090"
 
 func demoCommand() *cobra.Command {
@@ -53,16 +56,25 @@ func demoCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "demo",
 		Short: "Try a three-region cluster on this machine",
-		Long: `Run a real three-node cluster (us-east, eu-central, ap-southeast) on loopback. Each region
-has an HTTP backend that you can break, and www.example.com steers clients to the nearest.
-Simulated clients resolve that name, and their traffic is reported as observations and loads.
+		Long: `Run a real cluster on loopback. Its nodes, ns1 to ns3, are in the regions us-east, eu-central
+and ap-southeast. Each region has a web server that you can break, and www.example.com sends
+clients to the nearest one that is up. Simulated clients use that name.
 
   Web UI and API  http://127.0.0.1:8080 (the other nodes use 8081 and 8082)
   DNS             127.0.0.1, ports 5301, 5302 and 5303, UDP and TCP
   Admin token     MERIDIAN_TOKEN if it is set, otherwise generated
+  Status page     http://127.0.0.1:8090/status, to which the plan leave-us-east posts
 
-Once all nodes are up, the demo prints how to log in, commands to try, and "ready".
-Ctrl-C stops it and deletes its data, unless you pass --data-dir.`,
+Once all nodes are up, the demo prints how to log in, the first thing to try, and "ready".
+Ctrl-C stops it and deletes its data, unless you pass --data-dir.
+
+To change how a region's server behaves, run curl -X POST http://127.0.0.1:8090/WHAT/REGION:
+
+  break    It refuses connections. Its clients leave within seconds.
+  degrade  It fails half of its requests. Its clients leave, until a minute after you heal it.
+  errors   It fails all requests but its health check. Its clients stay, and within 20 seconds
+           meridian status says so.
+  heal     It works again.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
@@ -81,6 +93,10 @@ Ctrl-C stops it and deletes its data, unless you pass --data-dir.`,
 			}
 
 			d := demo{dir: dir, token: os.Getenv("MERIDIAN_TOKEN"), out: cmd.OutOrStdout()}
+			if d.nodes, err = demoNodeNames(dir); err != nil {
+				return err
+			}
+
 			version, _ := buildVersion()
 			group, ctx := errgroup.WithContext(ctx)
 			for i := range demoRegions {
@@ -122,9 +138,30 @@ type demo struct {
 	dir      string
 	token    string
 	out      io.Writer
+	nodes    []string // the name of each region's node
 	backends [3]demoBackend
+	notices  demoNotices
 
 	tokenRefused atomic.Bool // the first token no longer works, as after a rekey
+}
+
+// demoNodeNames returns the names of the nodes whose data is in dir. Earlier releases named them after their regions,
+// and their data opens only under those names. So a directory gets a mark before it gets any data with the present ones.
+func demoNodeNames(dir string) ([]string, error) {
+	exists := func(name string) bool {
+		_, err := os.Stat(filepath.Join(dir, name))
+		return err == nil
+	}
+
+	const mark = "numbered-nodes"
+	if exists(demoRegions[0].name) && !exists(mark) {
+		return []string{demoRegions[0].name, demoRegions[1].name, demoRegions[2].name}, nil
+	}
+
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	return []string{"ns1", "ns2", "ns3"}, os.WriteFile(filepath.Join(dir, mark), nil, 0o600)
 }
 
 // runNode runs node i until ctx is done. The second and third nodes wait for the first one's token.
@@ -132,7 +169,7 @@ func (d *demo) runNode(ctx context.Context, i int, opts node.Options) error {
 	opts.Manual = manual.Handler(ownManual())
 	r := demoRegions[i]
 	cfg := &node.Config{
-		Node: r.name, Region: r.name, DataDir: filepath.Join(d.dir, r.name),
+		Node: d.nodes[i], Region: r.name, DataDir: filepath.Join(d.dir, r.name),
 		DNS: node.DNS{Listen: []string{r.dns}}, API: node.API{Listen: r.api},
 		Cluster: node.Cluster{Listen: r.cluster, Bootstrap: i == 0},
 		Probing: node.Probing{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}},
@@ -156,7 +193,7 @@ func (d *demo) runNode(ctx context.Context, i int, opts node.Options) error {
 
 	n, err := node.New(*cfg, opts)
 	if err != nil {
-		return fmt.Errorf("node %s: %w", r.name, err)
+		return fmt.Errorf("node %s: %w", d.nodes[i], err)
 	}
 	return n.Run(ctx)
 }
@@ -205,7 +242,7 @@ func (d *demo) configure(ctx context.Context) error {
 		for _, put := range []struct {
 			path, media string
 			body        []byte
-		}{{"/api/v1/zones/example.com", "text/dns", demoZone}, {"/api/v1/config", "application/yaml", append([]byte(demoRules), demoDocument...)}} {
+		}{{"/api/v1/zones/example.com", "text/dns", demoZone}, {"/api/v1/config", "application/yaml", slices.Concat(demoExtras, demoDocument)}} {
 			if err := retry(ctx, func() error { return d.put(ctx, token, put.path, put.media, put.body) }); err != nil {
 				return err
 			}
@@ -295,7 +332,7 @@ func (d *demo) checkReady(ctx context.Context, token string) error {
 				return err
 			}
 			if address != r.backend {
-				return fmt.Errorf("demo node %s does not yet return the expected address %s to clients in %s", server.name, r.backend, r.country)
+				return fmt.Errorf("the node in %s does not yet return the expected address %s to clients in %s", server.name, r.backend, r.country)
 			}
 		}
 	}

@@ -88,7 +88,8 @@ func (d *demo) breakBackend(i int) {
 	}
 }
 
-// serveFaults serves POST /break/REGION, /degrade/REGION, /errors/REGION and /heal/REGION until ctx is done.
+// serveFaults serves POST /break/REGION, /degrade/REGION, /errors/REGION and /heal/REGION, and the status page,
+// until ctx is done.
 func (d *demo) serveFaults(ctx context.Context) error {
 	l, err := net.Listen("tcp", demoFaultsAddr)
 	if err != nil {
@@ -96,6 +97,8 @@ func (d *demo) serveFaults(ctx context.Context) error {
 	}
 
 	mux := http.NewServeMux()
+	mux.HandleFunc("GET /status", d.notices.show)
+	mux.HandleFunc("POST /status", d.notices.post)
 	mux.HandleFunc("POST /{what}/{region}", func(w http.ResponseWriter, req *http.Request) {
 		for i, r := range demoRegions {
 			if r.name != req.PathValue("region") {

@@ -56,7 +56,7 @@ export default {
       await s.go(page, '/health/web-us-east/a', 'a (127.0.1.1)')
       await s.sees(page.getByRole('img', { name: /^Health from/ }))
       await settled(s, page) // the history moves the field when it arrives
-      await s.choose(page, s.field(page, 'From'), 'eu-central')
+      await s.choose(page, s.field(page, 'From'), 'ns2')
       await page.getByRole('button', { name: 'Probe now' }).click()
       await s.sees(page.getByText('succeeded', { exact: true }))
       await s.sees(page.getByText('first byte'))

@@ -59,7 +59,7 @@ export default {
       await s.sees(bob.getByText('The map and table show the effect of draft'))
     })
     await s.step('a canary on one node, and taken back', async () => {
-      await s.confirm(anna, 'Canary', { fill: async (box) => { await s.choose(anna, s.field(box, 'Nodes'), 'eu-central'); await box.getByText('These nodes answer real DNS queries with the draft').click() } })
+      await s.confirm(anna, 'Canary', { fill: async (box) => { await s.choose(anna, s.field(box, 'Nodes'), 'ns2'); await box.getByText('These nodes answer real DNS queries with the draft').click() } })
       await s.sees(anna.getByRole('progressbar', { name: 'Canary' }))
       await s.sees(anna.getByText(/Then the draft is published/))
       await s.axe(anna, 'canary')
@@ -67,7 +67,7 @@ export default {
       await s.sees(anna.getByText(/^The canary was aborted/))
     })
     await s.step('a canary again, and published while it goes on', async () => {
-      await s.confirm(anna, 'Canary', { fill: async (box) => { await s.choose(anna, s.field(box, 'Nodes'), 'ap-southeast'); await box.getByText('These nodes answer real DNS queries with the draft').click(); await box.getByRole('switch', { name: 'Do not publish automatically' }).click() } })
+      await s.confirm(anna, 'Canary', { fill: async (box) => { await s.choose(anna, s.field(box, 'Nodes'), 'ns3'); await box.getByText('These nodes answer real DNS queries with the draft').click(); await box.getByRole('switch', { name: 'Do not publish automatically' }).click() } })
       await s.sees(anna.getByText(/Then the draft stays open/))
       await s.confirm(anna, 'Publish', { reason: 'CHG-2', fill: () => s.axe(anna, 'publish box') })
       await s.sees(anna.getByText('Published as revision'))

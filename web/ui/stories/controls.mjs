@@ -76,7 +76,7 @@ export default {
       await s.go(page, '/edit/region/us-east')
       const { id } = await finish(await s.open(page, 'Drain'))
       await s.go(page, `/controls/${id}`)
-      await s.sees(page.getByText(/still answers DNS queries there, on node us-east/))
+      await s.sees(page.getByText(/still answers DNS queries there, on node ns1/))
       await s.go(page, '/edit/pool/web-us-east')
       await s.sees(page.getByRole('button', { name: 'Lift', exact: true }))
       await s.sees(page.getByRole('listitem', { name: 'Server 1' }).getByRole('button', { name: /^Lift/ }))

@@ -85,8 +85,8 @@ export default {
     })
     await s.step('the cluster page tells of each node; a node that is there cannot be taken out', async () => {
       await s.go(page, '/cluster', 'Cluster')
-      await page.getByRole('table', { name: 'Members' }).getByRole('link', { name: 'ap-southeast', exact: true }).first().click()
-      await page.waitForURL(/node=ap-southeast/)
+      await page.getByRole('table', { name: 'Members' }).getByRole('link', { name: 'ns3', exact: true }).first().click()
+      await page.waitForURL(/node=ns3/)
       await s.refused(page, page.getByRole('button', { name: 'Remove' }), /running within the last 10 seconds/)
       await page.getByRole('button', { name: 'Close' }).click()
       await page.waitForURL((u) => !u.search.includes('node='))

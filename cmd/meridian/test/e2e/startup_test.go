@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// TestDemo starts the demo, pastes its commands into an empty shell, and stops it.
+// TestDemo starts the demo, checks that its output fits a small terminal, pastes its commands into an empty shell, and stops it.
 // The demo's ports are fixed, so it runs in its own network namespace.
 func TestDemo(t *testing.T) {
 	t.Parallel()
@@ -40,9 +40,17 @@ func TestDemo(t *testing.T) {
 		return err
 	})
 
+	rows := 2 // make's echo of the command, and the cursor
+	for line := range strings.Lines(welcome) {
+		rows += max(1, (len(line)-1+79)/80)
+	}
+	if rows > 24 {
+		t.Errorf("the output takes %d rows of 80 columns, want at most 24:\n%s", rows, welcome)
+	}
+
 	pasted := regexp.MustCompile(`(?m)^  (export|meridian) .*$`).FindAllString(welcome, -1)
 	shell := network.Command("env", "-i", "MERIDIAN_ADDR=left-over:", "/bin/sh", "-ec", strings.Join(pasted, "\n"))
-	if out, err := shell.CombinedOutput(); err != nil || !strings.Contains(string(out), "Lifted drain of region/us-east") {
+	if out, err := shell.CombinedOutput(); err != nil || !strings.Contains(string(out), "3 of 3 nodes reachable, leader ns") {
 		t.Errorf("the printed commands: %v\n%s", err, out)
 	}
 
