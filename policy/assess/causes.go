@@ -38,6 +38,7 @@ type Cause struct {
 	Effect  Effect                     // the worst on any service
 	Mixed   bool                       // some service has a milder one
 	To      map[snapshot.Site]bool     // where the clients went
+	Moved   Arrivals                   // how many went to each of those
 	Holding string                     // the ID of a drain that keeps a working endpoint from clients that get errors
 	Needed  bool                       // a service that uses these endpoints has an outage
 	Affects [ServesErrors + 1][]string // the services, each under its worst effect; none under NoEffect
@@ -246,8 +247,10 @@ func (v *survey) addConsequences(all *consequences) {
 			c.Holding = all.holding
 		}
 
-		for _, site := range one.to {
-			c.To[site] = true
+		for _, shares := range one.to {
+			for site := range shares {
+				c.To[site] = true
+			}
 		}
 	}
 }
@@ -256,6 +259,10 @@ func (v *survey) addConsequences(all *consequences) {
 func (v *survey) addService(svc Service, all *consequences) {
 	for _, one := range all.list {
 		c := v.causeOf(one.Fault)
+		for _, shares := range one.to {
+			c.Moved.Add(shares)
+		}
+
 		c.Needed = c.Needed || (svc.Outage != nil && svc.Outage.Severity == policy.SeverityCritical)
 		if c.lastService != svc.ID && one.effect != NoEffect {
 			c.lastService = svc.ID

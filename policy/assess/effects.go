@@ -33,7 +33,7 @@ type consequence struct {
 	Fault
 	effect  Effect
 	members []*steer.Member
-	to      []snapshot.Site // where the clients went
+	to      []map[snapshot.Site]float64 // where the clients of each diversion went
 }
 
 // consequences holds the effects of all faults on a service, and on those that are steered identically.
@@ -135,7 +135,7 @@ func (all *consequences) addDiversion(d snapshot.Diversion) {
 		for i := range all.list {
 			if c := &all.list[i]; match(c) {
 				c.effect = max(c.effect, Diverts)
-				c.to = append(c.to, d.To...)
+				c.to = append(c.to, d.Shares())
 				found = true
 			}
 		}
@@ -145,7 +145,7 @@ func (all *consequences) addDiversion(d snapshot.Diversion) {
 	switch {
 	case blame(func(c *consequence) bool { return c.Site == d.From }):
 	case d.Shed:
-		all.list = append(all.list, consequence{Fault: Fault{Code: Overloaded, Site: d.From}, effect: Diverts, to: d.To})
+		all.list = append(all.list, consequence{Fault: Fault{Code: Overloaded, Site: d.From}, effect: Diverts, to: []map[snapshot.Site]float64{d.Shares()}})
 	default:
 		blame(func(c *consequence) bool { return c.Site.Pool == d.From.Pool || c.Site.Region == d.From.Region })
 	}

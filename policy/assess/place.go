@@ -8,7 +8,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/safety"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -244,28 +243,4 @@ func (a *Assessment) FailingInUse() map[string][]string {
 		}
 	}
 	return pools
-}
-
-// MovedTo returns the sites that have the clients of a service because a pool or region fails, in no particular order.
-// It leaves out sites that are down too.
-func (a *Assessment) MovedTo(p Place, service string) (sites []snapshot.Site) {
-	at, ok := a.snap.ServiceIndex(service)
-	if !ok {
-		return nil
-	}
-
-	svc := a.snap.Services.At(at)
-	for _, d := range a.diversionsFrom(p.Target, svc) {
-		sites = append(sites, d.To...)
-	}
-
-	alive := map[snapshot.Site]bool{}
-	for _, pool := range svc.Pools() {
-		for i := range pool.Members {
-			if m := &pool.Members[i]; m.Status != policy.Down {
-				alive[snapshot.Site{Pool: pool.Name, Region: m.Region}] = true
-			}
-		}
-	}
-	return slices.DeleteFunc(sites, func(site snapshot.Site) bool { return !alive[site] })
 }

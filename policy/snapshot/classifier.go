@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feed"
@@ -28,7 +29,8 @@ type classifier struct {
 	extraCost     []float64      // by class: mean added cost of the second choice in the first branch that has costs
 	firstAlike    []uint16       // by class: the first class with the same orders, which differs only in its extra cost
 
-	outcomes outcomeCache // shared by the services that use this classifier
+	outcomes outcomeCache              // shared by the services that use this classifier
+	users    atomic.Pointer[[]float64] // caches classUsers
 
 	rankers  []ranker
 	rtt      *latencies

@@ -26,13 +26,26 @@ func (d *Diversion) Clients(i int) Clients {
 	return Clients{d.classifier, string(d.classes[i])}
 }
 
-// addDestination records that clients of a class of one side of a service went to a site.
-func (d *Diversion) addDestination(to Site, side *Service, class int) {
+// Shares returns, for each of d.To, the share of the service's clients that went there. Clients are weighted by
+// population, so every node finds the same.
+func (d *Diversion) Shares() map[Site]float64 {
+	shares := make(map[Site]float64, len(d.To))
+	for i, to := range d.To {
+		shares[to] = d.shares[i]
+	}
+	return shares
+}
+
+// addDestination records that a share of the clients of one side of a service, all of one class, went to a site.
+func (d *Diversion) addDestination(to Site, side *Service, class int, share float64) {
 	i := slices.Index(d.To, to)
 	if i < 0 {
 		i = len(d.To)
 		d.To, d.classes = append(d.To, to), append(d.classes, nil)
+		d.shares = append(d.shares, 0)
 	}
+
+	d.shares[i] += share
 	if side.isInside {
 		return
 	}

@@ -19,7 +19,8 @@ type Diversion struct {
 	Shed bool   // some of them were moved by shedding
 
 	classifier *classifier
-	classes    [][]byte // for each of To, a bitmap of the classes that went there
+	classes    [][]byte  // for each of To, a bitmap of the classes that went there
+	shares     []float64 // for each of To, the share of the clients that went there
 }
 
 // minDiverted is the share of a class below which a difference is only rounding.
@@ -64,21 +65,45 @@ func (svc *Service) compareWith(tree *steer.Tree, found map[Site]*Diversion) {
 	var bands []steer.Band
 	for k := range policy.AnswerKinds {
 		list := svc.outcomes[k]
-		for class := range list {
-			now := &list[class]
-			if first := int(svc.classifier.firstAlike[class]); first < class && now.division == nil && list[first].division == nil {
+		for class, users := range svc.distinctClasses(list) {
+			if users == 0 {
 				continue
 			}
 
+			now := &list[class]
 			bands = tree.AppendBands(bands[:0], k, steer.Class{Orders: svc.classifier.orders[class]}, svc.familiesTogether())
 			would := b.classOutcome(bands, k, nil)
 			clear(gains)
 			now.addShares(gains, svc.Sets, sites, 1)
 			served := slices.Collect(maps.Keys(gains))
 			would.addShares(gains, ideal.Sets, sites, -1)
-			svc.addDiversions(found, class, gains, served, now.sheds())
+			svc.addDiversions(found, class, users, gains, served, now.sheds())
 		}
 	}
+}
+
+// distinctClasses returns, by class, the share of the clients that each outcome of one kind stands for. It is 0 if an
+// earlier class stands for this one too.
+func (svc *Service) distinctClasses(list []outcome) []float64 {
+	kinds := 0.0
+	for _, outcomes := range svc.outcomes {
+		kinds += float64(min(len(outcomes), 1))
+	}
+
+	users := make([]float64, len(list))
+	for class := range list {
+		share := svc.classifier.classUsers()[class]
+		if svc.isInside { // the world's population says nothing about them
+			share = 1 / float64(len(list))
+		}
+
+		first := int(svc.classifier.firstAlike[class])
+		if first > class || list[class].division != nil || list[first].division != nil {
+			first = class
+		}
+		users[first] += share / kinds
+	}
+	return users
 }
 
 // addShares adds each site's share of the outcome to shares, multiplied by sign.
@@ -91,12 +116,14 @@ func (o *outcome) addShares(shares map[Site]float64, sets []AnswerSet, sites map
 	}
 }
 
-// addDiversions adds to found the sites that lose clients of one class. gains holds the change in each site's share,
-// and served the sites that still have a share.
-func (svc *Service) addDiversions(found map[Site]*Diversion, class int, gains map[Site]float64, served []Site, shed bool) {
+// addDiversions adds to found the sites that lose clients of one class, which has a share of the users. gains holds the
+// change in each site's share of the class, and served the sites that still have a share.
+func (svc *Service) addDiversions(found map[Site]*Diversion, class int, users float64, gains map[Site]float64, served []Site, shed bool) {
+	moved := 0.0
 	byPool := map[string]float64{}
 	for site, gain := range gains {
 		byPool[site.Pool] += gain
+		moved += max(gain, 0)
 	}
 
 	for from, gain := range gains {
@@ -110,10 +137,11 @@ func (svc *Service) addDiversions(found map[Site]*Diversion, class int, gains ma
 			found[from] = d
 		}
 
+		lost := -gain
 		d.Shed = d.Shed || shed
 		for to, gain := range gains {
 			if gain >= minDiverted {
-				d.addDestination(to, svc, class)
+				d.addDestination(to, svc, class, users*lost*gain/moved)
 			}
 		}
 	}

@@ -1,10 +1,13 @@
 package snapshot
 
 import (
+	"maps"
 	"net/netip"
+	"slices"
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy/capacity"
+	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
 // sampleAddresses iterates over a sample of the IPv4 address space: one address from each /18 that has a place, with the
@@ -40,26 +43,7 @@ func (s *Snapshot) population() *population {
 	c := s.census.load(s.geo)
 	p := &c.population
 	p.once.Do(func() {
-		users, addresses := 0.0, 0.0
-		for _, b := range c.countries {
-			if n, ok := capacity.InternetUsers(b.country); ok {
-				users, addresses = users+n, addresses+b.addresses
-			}
-		}
-
-		total := 0.0
-		p.perAddress = map[string]float64{}
-		for _, b := range c.countries {
-			n, ok := capacity.InternetUsers(b.country)
-			if !ok { // as many for each address as elsewhere
-				n = b.addresses * max(users, 1) / max(addresses, 1)
-			}
-			p.perAddress[b.country], total = n/b.addresses, total+n
-		}
-
-		for country := range p.perAddress {
-			p.perAddress[country] /= total
-		}
+		p.perAddress = usersPerAddress(c.countries)
 
 		index := map[int]int{}
 		for addr, place := range s.sampleAddresses {
@@ -76,6 +60,71 @@ func (s *Snapshot) population() *population {
 		}
 	})
 	return p
+}
+
+// usersPerAddress returns, by country, the share of all users behind one address. countries has one block for each.
+func usersPerAddress(countries []countryBlock) map[string]float64 {
+	users, addresses := 0.0, 0.0
+	for _, b := range countries {
+		if n, ok := capacity.InternetUsers(b.country); ok {
+			users, addresses = users+n, addresses+b.addresses
+		}
+	}
+
+	total := 0.0
+	perAddress := map[string]float64{}
+	for _, b := range countries {
+		n, ok := capacity.InternetUsers(b.country)
+		if !ok { // as many for each address as elsewhere
+			n = b.addresses * max(users, 1) / max(addresses, 1)
+		}
+		perAddress[b.country], total = n/b.addresses, total+n
+	}
+
+	for country := range perAddress {
+		perAddress[country] /= total
+	}
+	return perAddress
+}
+
+// classUsers estimates each class's share of the users. No estimate covers a private network, so each class with one
+// gains an average share.
+func (g *classifier) classUsers() []float64 {
+	if known := g.users.Load(); known != nil {
+		return *known
+	}
+
+	addresses := map[string]float64{}
+	for _, b := range g.countryBlocks {
+		addresses[b.country] += b.addresses
+	}
+
+	var countries []countryBlock
+	for _, country := range slices.Sorted(maps.Keys(addresses)) {
+		countries = append(countries, countryBlock{country: country, addresses: addresses[country]})
+	}
+
+	users := make([]float64, len(g.orders))
+	average := 1 / float64(len(users))
+	for _, p := range g.private.Without(&geo.PrivateNetworks{}) {
+		class, _ := g.lookup(p.Addr(), p.Bits())
+		users[class] = average
+	}
+
+	perAddress := usersPerAddress(countries)
+	for _, b := range g.countryBlocks {
+		users[b.class] += b.addresses * perAddress[b.country]
+	}
+
+	for class := range users {
+		if len(countries) == 0 {
+			users[class] = average
+		}
+		users[class] = max(users[class], fallbackShare*average)
+	}
+
+	g.users.Store(&users)
+	return users
 }
 
 // populationSamples iterates over addresses weighted by population. The shares do not sum to 1. If byPlace is set, it

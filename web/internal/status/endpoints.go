@@ -292,23 +292,15 @@ func (v *survey) addressOf(pool, name string) string {
 	return ""
 }
 
-// destinations names the places where the clients went: regions, or pools within the region that they left.
+// destinations names the places where the clients went, by their share: regions, or pools within the region that they
+// left.
 func (f *finding) destinations() []string {
-	left := map[string]bool{f.Site.Region: true, "": true}
+	left := map[string]bool{f.Site.Region: true}
 	for _, m := range f.Members {
 		left[m.Region] = true
 	}
 
-	names := map[string]bool{}
-	for site := range f.To {
-		if left[site.Region] {
-			names["pool "+site.Pool] = true
-		} else {
-			names[site.Region] = true
-		}
-	}
-
-	list := slices.Sorted(maps.Keys(names))
+	list := f.Moved.Names(slices.Collect(maps.Keys(left))...)
 	return list[:min(len(list), maxListed)]
 }
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // Limits on the work for the text of one page.
@@ -53,21 +53,26 @@ func (f facts) HasClients(place notification.Notice) (has bool) {
 }
 
 func (f facts) Destinations(places []notification.Notice) string {
+	return drill.Abridge(f.destinations(places))
+}
+
+// destinations returns where the clients of some failing places went, by their share.
+func (f facts) destinations(places []notification.Notice) []string {
 	defer f.survive()
 
 	if f.evaluation == nil {
-		return ""
+		return nil
 	}
 
-	var sites []snapshot.Site
+	var to assess.Arrivals
 	left := maxPageTraces
 	for _, p := range places {
 		for _, id := range p.Services[:min(len(p.Services), left)] {
 			left--
-			sites = append(sites, f.evaluation.assessment.MovedTo(assess.Place{Target: p.Key}, id)...)
+			f.evaluation.assessment.AddMoves(&to, p.Key, id)
 		}
 	}
-	return siteNames(sites, places[0].Regions)
+	return to.Names(places[0].Regions...)
 }
 
 // harmed returns the services of a failing place whose clients have not escaped to working servers.

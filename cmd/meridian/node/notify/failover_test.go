@@ -17,7 +17,7 @@ func TestNoticeSaysWhereClientsWent(t *testing.T) {
 		s.step(setVerdict("eu", policy.Up))
 
 		text := s.step(setVerdict(place, policy.Down), "pool/"+place+" down", "region/"+place+" down")
-		if want := place + " is down: its only server, a (" + place + ".example.net), is down; " + clients; strings.Count(text, want) != 2 {
+		if want := place + " is down: server a (" + place + ".example.net), its only one, is down; " + clients; strings.Count(text, want) != 2 {
 			t.Errorf("want %q for the pool and the region, got:\n%s", want, text)
 		}
 	}

@@ -88,7 +88,7 @@ func (l *Leaderless) describe(view View) (string, paging.Extent) {
 	if view.Served == nil {
 		l.outage = localOutage{}
 	} else if view.Served.Position != l.outage.of {
-		l.outage = findLocalOutage(view.Served, l.n.cfg.Log)
+		l.outage = findLocalOutage(view.Served, l.outage.to, l.n.cfg.Log)
 	}
 
 	details, extent := view.describe()

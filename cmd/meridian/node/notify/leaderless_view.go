@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -73,23 +74,24 @@ type localOutage struct {
 	of    policy.Position // of the snapshot
 	text  string          // further sentences
 	parts []string        // as in [paging.Extent]
+	to    []string        // where the clients went
 }
 
-// findLocalOutage evaluates a snapshot as the leader evaluates a state.
-func findLocalOutage(snap *snapshot.Snapshot, log *slog.Logger) (o localOutage) {
+// findLocalOutage evaluates a snapshot as the leader evaluates a state. told lists the destinations of the last outage.
+func findLocalOutage(snap *snapshot.Snapshot, told []string, log *slog.Logger) (o localOutage) {
 	o.of = snap.Position
 	f := facts{state: snap.State, log: log}
 	defer f.survive()
 
 	f.evaluation = evaluate(snap, nil)
 	f.conds = f.evaluation.conds
-	o.addPlaces(f)
+	o.addPlaces(f, told)
 	o.addWriters(snap, f.evaluation.assessment)
 	return o
 }
 
 // addPlaces adds the regions and pools for which a leader would page, and where their clients went.
-func (o *localOutage) addPlaces(f facts) {
+func (o *localOutage) addPlaces(f facts, told []string) {
 	var places []notification.Notice
 	var names []string
 	keys := f.conds.downKeys()
@@ -107,8 +109,12 @@ func (o *localOutage) addPlaces(f facts) {
 	}
 
 	o.text += listSentence("It finds these down", names)
-	if to := f.Destinations(places); to != "" {
-		o.text += "; their clients went to " + to
+	o.to = f.destinations(places)
+	if slices.Equal(slices.Sorted(slices.Values(o.to)), slices.Sorted(slices.Values(told))) {
+		o.to = told // a new text would be sent again, and a new order is no reason for that
+	}
+	if len(o.to) > 0 {
+		o.text += "; their clients went to " + drill.Abridge(o.to)
 	}
 }
 

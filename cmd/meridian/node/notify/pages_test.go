@@ -598,5 +598,5 @@ func TestRegionPageCountsAServerOnce(t *testing.T) {
 	s := newShift(t, 3, onlyCritical)
 	s.set(policy.Down, "us", 0, 3)
 	s.wait(9, "+region/us")
-	s.says("region/us", "its only server, a (us.example.net), is down")
+	s.says("region/us", "server a (us.example.net), its only one, is down")
 }

@@ -82,9 +82,9 @@ func (ev *evaluation) describeFailed(p assess.Place) string {
 	case n == 0 || n > maxNamedServers:
 		return fmt.Sprintf("%d of its %d servers are down", n, all)
 	case all == 1:
-		return "its only server, " + names[0] + ", is down"
+		return "server " + names[0] + ", its only one, is down"
 	case n == 1:
-		return fmt.Sprintf("1 of its %d servers, %s, is down", all, names[0])
+		return fmt.Sprintf("server %s, 1 of its %d servers, is down", names[0], all)
 	default:
 		return fmt.Sprintf("%d of its %d servers, %s and %s, are down", n, all, strings.Join(names[:n-1], ", "), names[n-1])
 	}

@@ -92,7 +92,7 @@ func usesNoCapacity(f *api.Forecast) bool {
 	return f.More == 0 && !slices.ContainsFunc(f.Targets, isUsed)
 }
 
-// printRoutes prints the share of clients that moves between each pair of regions, with its largest countries.
+// printRoutes prints the share of clients that moves between each pair of regions, largest first, with its largest countries.
 func printRoutes(w io.Writer, moves []api.ForecastMove) {
 	var routes []string
 	shares, countries := map[string]float64{}, map[string][]string{}
@@ -106,6 +106,7 @@ func printRoutes(w io.Writer, moves []api.ForecastMove) {
 		countries[route] = append(countries[route], cmp.Or(m.Country, "?"))
 	}
 
+	slices.SortStableFunc(routes, func(a, b string) int { return cmp.Compare(shares[b], shares[a]) })
 	for _, route := range routes {
 		list := countries[route]
 		fmt.Fprintf(w, "  %s: %s of clients, most from %s\n", route, FormatPercent(shares[route]), strings.Join(list[:min(len(list), 5)], ", "))

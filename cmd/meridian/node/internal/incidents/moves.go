@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -84,16 +86,24 @@ func (a *account) moved(effects ...*period) (list []api.IncidentMove) {
 	return list
 }
 
-// destinations returns where the moves led, each place once.
-func destinations(list []api.IncidentMove) (places []string) {
-	seen := map[string]bool{}
+// destinations returns where the moves led, by their share.
+func destinations(list []api.IncidentMove) []string {
+	bySource := map[string]map[snapshot.Site]float64{}
 	for _, m := range list {
-		if !seen[m.To] {
-			places = append(places, m.To)
+		if bySource[m.From] == nil {
+			bySource[m.From] = map[snapshot.Site]float64{}
 		}
-		seen[m.To] = true
+		if routeOf(m).anywhere {
+			m.Share = 1
+		}
+		bySource[m.From][snapshot.Site{Region: m.To}] += m.Share // m.To is a finished name
 	}
-	return places
+
+	var to assess.Arrivals
+	for _, shares := range bySource {
+		to.Add(shares)
+	}
+	return to.Names()
 }
 
 // moveTexts returns a clause for each of the first maxNamed moves, which says who went where, and one for all the rest.
