@@ -5,7 +5,6 @@ import (
 	"math"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // The values of Curve.Source.
@@ -122,18 +121,51 @@ func (c *Curve) describeRate() string {
 
 // Milestones describes the times until 50, 90 and 99% of the traffic had gone.
 func (c *Curve) Milestones() string {
+	pending := "not reached"
+	if c.Problem != "" || len(c.Points) == 0 {
+		pending = "unknown"
+	}
+	return c.milestones(pending)
+}
+
+// Reached is like Milestones, but leaves out those that had not been reached when the measurement ended.
+func (c *Curve) Reached() string {
+	if text := c.milestones(""); text != "" {
+		return text
+	}
+	return "the measurement does not show when half of it had gone"
+}
+
+// milestones describes the milestones. pending stands for one that has not been reached, which is left out if that is "".
+func (c *Curve) milestones(pending string) string {
 	var parts []string
+	var step int64
 	for i, after := range []*int64{c.Gone50, c.Gone90, c.Gone99} {
-		text := "not reached"
+		text := pending
 		if after != nil {
-			text = "after " + (time.Duration(*after) * time.Second).String()
-		} else if c.Problem != "" || len(c.Points) == 0 {
-			text = "unknown"
+			text = "after " + seconds(*after).String()
+			step = max(step, c.stepEndingAt(*after))
 		}
-		parts = append(parts, fmt.Sprintf("%d%% gone: %s", []int{50, 90, 99}[i], text))
+		if text != "" {
+			parts = append(parts, fmt.Sprintf("%d%% gone: %s", []int{50, 90, 99}[i], text))
+		}
 	}
 
-	return strings.Join(parts, ", ")
+	text := strings.Join(parts, ", ")
+	if step > minPeriod {
+		text += fmt.Sprintf(" (measured in steps of %v)", seconds(step))
+	}
+	return text
+}
+
+// stepEndingAt returns the length of the point that ends some seconds after the start, or 0 if there is none.
+func (c *Curve) stepEndingAt(after int64) int64 {
+	for _, p := range c.Points {
+		if p.To == after {
+			return p.To - p.From
+		}
+	}
+	return 0
 }
 
 // Sparkline draws the curve with up to width block characters. Each shows the highest share in its period. Only zero is

@@ -209,7 +209,7 @@ func measure(q Query, now int64, kind string, sources func(Endpoint) []*Series) 
 	c.Through, c.Before = min(g.end(), now), g.baseline(q.Start)
 	bin, period := int64(1), int64(1)
 	if kind == Requests {
-		bin = g.binWidth(q.Start, c.Before)
+		bin = g.curveWidth(q.Start, c.Before)
 		period = max(bin, minPeriod)
 	}
 
@@ -271,30 +271,6 @@ func (g group) baseline(start int64) *float64 {
 	}
 
 	return &total
-}
-
-// binWidth returns the shortest period, in seconds, over which a rate of requests is meaningful. A log that arrives in
-// bursts needs twice its longest pause.
-func (g group) binWidth(start int64, before *float64) int64 {
-	if before == nil || *before == 0 {
-		return idlePeriod
-	}
-
-	var pause, longest int64
-	busy := false
-	for t := start - baselinePeriod; t < start; t++ {
-		if rate, ok := g.mean(t, t+1); !ok {
-			pause = 0
-		} else if rate > 0 {
-			longest = max(longest, pause)
-			pause = 0
-			busy = true
-		} else if busy {
-			pause++
-		}
-	}
-
-	return int64(min(max(math.Ceil(minRequests / *before), float64(2*longest)), MaxSilence))
 }
 
 // points returns up to limit points from the start of c to its end, at least width seconds apart. Periods without data
