@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"slices"
@@ -13,117 +14,106 @@ import (
 // seePrepare points to the page of the manual about open connections.
 const seePrepare = "see /docs/start/prepare on any node"
 
-// summaryRows returns the rows of the table at the top of a report, as label and value.
+// summaryRows returns the rows of the table that opens a report's evidence, as label and value.
 func summaryRows(v *policy.EvacuationReport) [][2]string {
-	list := [][2]string{{"Kind", v.Kind}, {"Plan", v.Plan}, {"Incident", strings.Join(v.Incidents, ", ")}, {"Targets", strings.Join(v.Targets, ", ")}, {"Started by", v.Actor}, {"Reason", v.Reason}, {"Result", v.Result}}
-	list = slices.DeleteFunc(list, func(fact [2]string) bool { return fact[1] == "" })
+	list := [][2]string{{"Kind", kindText(v)}, {"Plan", v.Plan}, {"Incident", strings.Join(v.Incidents, ", ")}, {"Targets", strings.Join(v.Targets, ", ")}, {"Started by", v.Actor}, {"Reason", v.Reason}, {"Result", v.Result}, {"Code", v.Code}}
 	if missedRTO(v) {
-		list[len(list)-1][1] += ", but missed the recovery target"
+		list[len(list)-2][1] += ", but missed the recovery target"
 	}
+
+	list = slices.DeleteFunc(list, func(fact [2]string) bool { return fact[1] == "" })
 	if v.Kind == "failover" {
-		list = slices.Concat(SplitOf(v).summaryRows(), OutageOf(v).summaryRows(), list)
+		list = slices.Concat(OutageOf(v).summaryRows(), list)
 	}
 	if v.Result == "recovered" && len(v.Nodes) > 0 {
-		list = append(list, [2]string{"Note", "If a target recovered within its TTL window, the last answers below may date from after its return."})
+		list = append(list, [2]string{"Note", "If a server recovered before cached answers had expired, the last answers below may date from after its return."})
 	}
 
-	if v.Code != "" {
-		list = append(list, [2]string{"Why", v.Code + ": " + v.Problem})
-	} else if v.Problem != "" {
-		list = append(list, [2]string{"Why", v.Problem})
-	}
-
-	first := "First failed probe"
-	if v.Drill != "" {
-		first = "Outage began"
-	}
-
-	var clock reportClock // the first time is in UTC
-	for _, t := range []struct {
-		name string
-		at   int64
-	}{
-		{first, v.At.First}, {"Decided", v.At.Decided}, {"Committed", v.At.Committed}, {"Published everywhere", v.At.Published},
-		{"TTL window closed", v.At.Closed}, {"Restored", v.At.Restored}, {"Recovered", v.At.Recovered}, {"Ended", v.At.Ended},
-	} {
-		if t.at != 0 {
-			list = append(list, [2]string{t.name, clock.Format(t.at)})
-			clock = clockOf(v)
-		}
-	}
-
+	list = append(list, timeRows(v)...)
 	if len(v.Missing) > 0 {
-		list = append(list, [2]string{"Incomplete", unconfirmedText(v) + ", which may have served old answers; the publication time and the end of the TTL window are unknown"})
+		list = append(list, [2]string{"Incomplete", unconfirmedText(v) + ", so it is unknown when all answers had changed, and when the cached ones expired"})
 	}
 	if v.RTO > 0 {
-		list = append(list, [2]string{"Recovery target (RTO)", v.RTO.String()})
+		list = append(list, [2]string{"Recovery target", v.RTO.String()})
 	}
 
-	recovery := "Recovery time"
-	if v.Kind == "failover" {
-		recovery = "Decision to closed window"
+	switch {
+	case v.Kind == "failover":
+	case v.Reached > 0:
+		list = append(list, [2]string{"Recovery time", RecoveryText(v.Reached, v.RTO) + ", for new connections"})
+	case movedClients(v):
+		list = append(list, [2]string{"Recovery time", notMeasured})
 	}
 
-	if v.Reached == 0 && v.At.Decided != 0 && v.Kind == "drill" {
-		list = append(list, [2]string{recovery, notMeasured})
-	} else if v.Reached > 0 {
-		reached := RecoveryText(v.Reached, v.RTO)
-		switch {
-		case v.Met == nil:
-		case *v.Met:
-			reached += " (target met)"
-		default:
-			reached += " (target missed)"
-		}
-		list = append(list, [2]string{recovery, reached})
-	}
-
-	if v.WithoutPrimary > 0 {
-		list = append(list, [2]string{"Without a primary", v.WithoutPrimary.Brief()})
-	}
-
-	list = append(list, forcedRows(v)...)
-	list = append(list, uncheckedRows(v)...)
-	list = append(list, forecastRows(v)...)
-	list = append(list, tailRows(v)...)
-	if r := ResidualOf(v); r != nil {
-		text := "no traffic to the targets appears in the submitted observations"
-		if r.Clients > 0 {
-			text = fmt.Sprintf("%d client networks connected %d times", r.Clients, r.Count)
-			for _, one := range r.Top {
-				text += fmt.Sprintf("; %s %d times to %s", one.Client, one.Count, one.To)
-			}
-			text += ". DNS does not move open connections; " + seePrepare
-		}
-		list = append(list, [2]string{"Traffic after the TTL window", text})
-	} else if v.At.Closed != 0 {
-		list = append(list, [2]string{"Traffic after the TTL window", notMeasured + ": no logs were sent that cover the targets in this period"})
-	}
-	if ResidualOf(v) == nil && v.Kind == "drill" && v.At.Decided != 0 {
-		list = append(list, [2]string{"Open connections", notMeasured + ", and the recovery time is for new ones; " + seePrepare})
-	} else if v.Reached > 0 {
-		list = append(list, [2]string{"Open connections", "the times above are for new ones; " + seePrepare})
+	list = slices.Concat(list, forecastRows(v), trafficRows(v))
+	if movedClients(v) {
+		list = append(list, [2]string{"Open connections", "DNS does not move them; " + seePrepare})
 	}
 
 	if v.Kind == "failover" {
 		return gatherUnmeasured(list)
 	}
-	return resultFirst(list)
+	return list
 }
 
-// uncheckedRows returns the row of a report's summary that says what the drill did not check, if it has one.
-func uncheckedRows(v *policy.EvacuationReport) [][2]string {
-	var texts []string
-	for _, c := range v.Checks {
-		if IsUnchecked(c.Name) {
-			texts = append(texts, c.Text)
+// kindText says what a report is about.
+func kindText(v *policy.EvacuationReport) string {
+	switch {
+	case v.Kind == KindPractice:
+		return "practice run: no traffic was moved, and step times are estimates"
+	case v.Result == resultPromoted:
+		return "promotion"
+	case v.Kind == "failover":
+		return "automatic failover"
+	}
+	return v.Kind
+}
+
+// timeRows returns the rows for the times that a report's course does not show.
+func timeRows(v *policy.EvacuationReport) (list [][2]string) {
+	var clock reportClock // the first time is in UTC
+	add := func(name string, at int64) {
+		if at != 0 {
+			list = append(list, [2]string{name, clock.Format(at)})
+			clock = clockOf(v)
 		}
 	}
 
-	if texts == nil {
-		return nil
+	add(originName(v), cmp.Or(v.At.First, v.At.Decided))
+	add("All clients back", v.At.Recovered)
+	add("Ended", v.At.Ended)
+	return list
+}
+
+// leadRows returns the rows that stay in view below a report's result.
+func leadRows(v *policy.EvacuationReport, c Conclusion) (list [][2]string) {
+	if v.Kind == "failover" {
+		list = SplitOf(v).summaryRows()
 	}
-	return [][2]string{{"Not checked", strings.Join(texts, "; ")}}
+	if v.WithoutPrimary > 0 {
+		list = append(list, [2]string{"Without a primary", v.WithoutPrimary.Brief()})
+	}
+
+	list = append(list, forcedRows(v)...)
+	if len(c.Unchecked) > 0 {
+		list = append(list, [2]string{"Not checked", strings.Join(c.Unchecked, "; ")})
+	}
+	return list
+}
+
+// evidenceTitle returns the line behind which a report's evidence is folded.
+func evidenceTitle(v *policy.EvacuationReport) string {
+	warned := 0
+	for _, c := range v.Checks {
+		if c.Result == policy.CheckWarn {
+			warned++
+		}
+	}
+
+	if warned == 0 {
+		return "Evidence"
+	}
+	return "Evidence, with " + counted(warned, "warning")
 }
 
 // unconfirmedText explains why a report is incomplete.
@@ -170,14 +160,42 @@ func Markdown(v *policy.EvacuationReport) string {
 	v = displayCopy(v)
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s (%s)\n\n", escape(v.Title), escape(v.ID))
-	for _, sentence := range leadSentences(v) {
-		fmt.Fprintf(&b, "%s\n\n", escape(sentence))
+
+	conclusion := Conclude(v)
+	for _, sentence := range slices.Concat([]string{conclusion.Result.Text}, conclusion.Warnings, []string{conclusion.Traffic.Text}, v.Summary) {
+		if sentence != "" {
+			fmt.Fprintf(&b, "%s\n\n", escape(sentence))
+		}
 	}
 
-	b.WriteString("| | |\n|---|---|\n")
-	for _, f := range summaryRows(v) {
-		fmt.Fprintf(&b, "| %s | %s |\n", f[0], escape(f[1]))
+	if c := courseOf(v); c != nil {
+		fmt.Fprintf(&b, "```text\n%s```\n\n", c)
 	}
+	if rows := leadRows(v, conclusion); len(rows) > 0 {
+		b.WriteString(markdownTable(rows) + "\n")
+	}
+
+	fmt.Fprintf(&b, "<details><summary>%s</summary>\n\n%s\n</details>\n", evidenceTitle(v), markdownEvidence(v))
+	if v.Cut {
+		b.WriteString("\nSome details were omitted to keep this report within its size limit.\n")
+	}
+	return b.String()
+}
+
+// markdownTable renders labels and values.
+func markdownTable(rows [][2]string) string {
+	var b strings.Builder
+	b.WriteString("| | |\n|---|---|\n")
+	for _, row := range rows {
+		fmt.Fprintf(&b, "| %s | %s |\n", escape(row[0]), escape(row[1]))
+	}
+	return b.String()
+}
+
+// markdownEvidence renders the folded part of a report.
+func markdownEvidence(v *policy.EvacuationReport) string {
+	var b strings.Builder
+	b.WriteString(markdownTable(summaryRows(v)))
 
 	if c := v.Tail; c != nil && len(c.Points) > 1 {
 		fmt.Fprintf(&b, "\n## Traffic at the targets\n\n`0s %s %s`\n", c.Sparkline(60), tailLength(c))
@@ -193,7 +211,7 @@ func Markdown(v *policy.EvacuationReport) string {
 
 	clock := clockOf(v)
 	if len(v.Nodes) > 0 {
-		b.WriteString("\n## Nodes (" + clock.Label + ")\n\n| node | published | largest TTL | window closed | last answer with a target | test queries answered | last test answer with a target |\n|---|---|---|---|---|---|---|\n")
+		b.WriteString("\n## Nodes (" + clock.Label + ")\n\n| node | answers changed | largest TTL | cached answers expired | last answer with a target | test queries answered | last test answer with a target |\n|---|---|---|---|---|---|---|\n")
 		for _, n := range v.Nodes {
 			fmt.Fprintf(&b, "| %s | %s |\n", escape(n.Node), strings.Join(nodeCells(clock, n), " | "))
 		}
@@ -207,15 +225,10 @@ func Markdown(v *policy.EvacuationReport) string {
 	}
 
 	if len(passed) > 0 {
-		fmt.Fprintf(&b, "\n<details><summary>Checks that passed: %d</summary>\n\n", len(passed))
+		fmt.Fprintf(&b, "\n## Checks that passed: %d\n\n", len(passed))
 		for _, c := range passed {
 			fmt.Fprintf(&b, "- %s: %s\n", escape(c.Name), escape(c.Text))
 		}
-		b.WriteString("\n</details>\n")
-	}
-
-	if v.Cut {
-		b.WriteString("\nSome details were omitted to keep this report within its size limit.\n")
 	}
 	return b.String()
 }
@@ -256,10 +269,6 @@ const (
 func chartBars(v *policy.EvacuationReport) (list []chartBar) {
 	first, last := int64(0), int64(0)
 	steps := v.Steps
-	if v.Kind == "failover" {
-		steps = failoverSteps(v.At)
-	}
-
 	for i := range steps {
 		st := &steps[i]
 		if st.StartedAt == 0 {
@@ -287,35 +296,40 @@ func chartBars(v *policy.EvacuationReport) (list []chartBar) {
 	return list
 }
 
-// failoverSteps converts the phases of a failover to steps, for the chart.
-func failoverSteps(at policy.EvacuationTimes) (list []policy.DrillStepRun) {
-	for _, s := range []struct {
-		name     string
-		from, to int64
-	}{{"detection", at.First, at.Decided}, {"publication", at.Decided, at.Published}, {"TTL window", at.Published, at.Closed}, {"out of service", at.Closed, at.Restored}} {
-		if s.from != 0 && s.to >= s.from {
-			list = append(list, policy.DrillStepRun{DrillStep: policy.DrillStep{Name: s.name}, State: policy.StepDone, StartedAt: s.from, EndedAt: s.to})
-		}
-	}
-	return list
-}
-
 var reportTemplate = template.Must(template.New("report").Funcs(template.FuncMap{
-	"missed": missedRTO, "cells": nodeCells,
-	"add": func(a float64, b float64) float64 { return a + b }, "number": func(f float64) string { return fmt.Sprintf("%.1f", f) },
+	"cells": nodeCells,
+	"add":   func(a float64, b float64) float64 { return a + b }, "number": func(f float64) string { return fmt.Sprintf("%.1f", f) },
 }).Parse(`<!DOCTYPE html>
-<html lang="en"><head><meta charset="utf-8"><title>{{.V.Title}} ({{.V.ID}})</title>
+<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1"><title>{{.V.Title}} ({{.V.ID}})</title>
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <style>
-body{font:15px/1.5 system-ui,sans-serif;color:#1a1d21;background:#fff;max-width:60em;margin:2em auto;padding:0 1em}
+body{font:15px/1.5 system-ui,sans-serif;color:#1a1d21;background:#fff;max-width:60em;margin:2em auto;padding:0 1em;overflow-wrap:break-word}
 h1{font-size:1.6em}h2{font-size:1.2em;margin-top:2em}
 table{border-collapse:collapse;width:100%}td,th{text-align:left;vertical-align:top;padding:.25em .75em .25em 0;border-bottom:1px solid #e3e6ea}
-th{font-weight:600;white-space:nowrap}.ok{color:#17663a}.warn{color:#8a5a00}.fail{color:#a4161a}
+th{font-weight:600;white-space:nowrap}.wide th{white-space:normal}.ok{color:#17663a}.warn{color:#8a5a00}.fail{color:#a4161a}
 svg{width:100%;height:auto}svg text{font:12px system-ui,sans-serif;fill:#1a1d21}rect{fill:#2b6cb0}rect.failed{fill:#a4161a}rect.skipped{fill:#9aa2ab}rect.would{fill:#90b4dc}
+.lead{border-left:5px solid #76808c;padding:.1em 0 .1em 1em;margin:1.2em 0}.lead p{margin:.4em 0}.lead .result{font-size:1.25em;font-weight:600}
+.lead.is-ok{border-color:#009e73}.lead.is-warn{border-color:#d08700}.lead.is-fail{border-color:#d1490c}
+.course{margin:1.5em 0;print-color-adjust:exact;-webkit-print-color-adjust:exact}.course div{display:grid;grid-template-columns:13em 7.5em 1fr;column-gap:1em;line-height:2em}
+.course b{text-align:right;font-weight:inherit;white-space:nowrap}.course .cached{font-weight:600}.course .target,.course .out{color:#586574}
+.lane{position:relative;min-height:1em;border-left:1px solid #9aa2ab}.lane i{position:absolute;top:25%;height:50%;min-width:3px;border-radius:2px}
+.failing i{background:#10202e}.cached i{background:#0072b2}.out i{background:#c3cad2}.lane i.cut{background:linear-gradient(90deg,#c3cad2 70%,#fff)}
+.lane u{position:absolute;top:0;bottom:0;border-left:2px dashed #586574}
+summary{cursor:pointer;font-weight:600;margin:1.5em 0 .5em}.wide{overflow-x:auto}
+@media (max-width:40em){.course div{grid-template-columns:1fr auto}.lane{grid-column:1/-1;height:1.4em}th{white-space:normal}}
+@media print{details::details-content{content-visibility:visible}.wide{overflow:visible}}
 </style></head><body>
 <h1>{{.V.Title}} <small>{{.V.ID}}</small></h1>
-{{range $i, $_ := .Lead}}<p{{if missed $.V}} class="fail"{{end}}>{{if and $.V.Drill (eq $i 0)}}<strong>{{.}}</strong>{{else}}{{.}}{{end}}</p>
-{{end}}<table>{{range .Facts}}<tr><th>{{index . 0}}</th><td>{{index . 1}}</td></tr>{{end}}</table>
+{{with .Conclusion}}<div class="lead is-{{or .Result.Grade "neutral"}}"><p class="result">{{.Result.Text}}</p>
+{{range .Warnings}}<p class="warn">{{.}}</p>
+{{end}}{{if .Traffic.Text}}<p{{if eq .Traffic.Grade "warn"}} class="warn"{{end}}>{{.Traffic.Text}}</p>{{end}}</div>{{end}}
+{{range .V.Summary}}<p>{{.}}</p>
+{{end}}{{with .Course}}<div class="course">{{range .Stages}}
+<div class="{{.Kind}}"><span>{{.Name}}</span> <b>{{.Time}}</b><span class="lane">{{if .Known}}<i{{if .Cut}} class="cut"{{end}} style="left:{{number .Left}}%;width:{{number .Width}}%"></i>{{end}}{{with $.Course.Target}}<u style="left:{{number .}}%"></u>{{end}}</span></div>{{end}}
+</div>{{end}}
+{{with .Lead}}<table>{{range .}}<tr><th>{{index . 0}}</th><td>{{index . 1}}</td></tr>{{end}}</table>{{end}}
+<details><summary>{{.Evidence}}</summary>
+<table>{{range .Facts}}<tr><th>{{index . 0}}</th><td>{{index . 1}}</td></tr>{{end}}</table>
 {{if .Bars}}<h2>Steps</h2>
 <svg viewBox="0 0 800 {{number .Height}}" role="img" aria-label="The steps over time">{{range .Bars}}
 <text x="0" y="{{number (add .Y 15)}}">{{.Name}}</text><rect class="{{.Class}}" x="{{number .X}}" y="{{number (add .Y 4)}}" width="{{number .Width}}" height="14"><title>{{.Title}}</title></rect>{{end}}
@@ -325,10 +339,11 @@ svg{width:100%;height:auto}svg text{font:12px system-ui,sans-serif;fill:#1a1d21}
 <text x="0" y="14">{{.Top}}</text><text x="0" y="140">0%</text><text x="50" y="156">0s</text><text x="790" y="156" text-anchor="end">{{.Length}}</text>
 <path d="M50 10V140H790" fill="none" stroke="#9aa2ab"/><path d="{{.Path}}" fill="none" stroke="#2b6cb0" stroke-width="2"/>
 </svg>
-{{end}}{{if .V.Checks}}<h2>Checks</h2><table>{{range .Shown}}<tr><th class="{{.Result}}">{{.Result}}</th><td>{{.Name}}</td><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
-{{with .Passed}}<details><summary>Checks that passed: {{len .}}</summary><table>{{range .}}<tr><th>{{.Name}}</th><td>{{.Text}}</td></tr>{{end}}</table></details>{{end}}
-{{if .V.Nodes}}<h2>Nodes ({{.Clock.Label}})</h2><table><tr><th>node</th><th>published</th><th>largest TTL</th><th>window closed</th><th>last answer with a target</th><th>test queries answered</th><th>last test answer with a target</th></tr>{{range .V.Nodes}}<tr><th>{{.Node}}</th>{{range cells $.Clock .}}<td>{{.}}</td>{{end}}</tr>{{end}}</table>{{end}}
+{{end}}{{if .Shown}}<h2>Checks</h2><table>{{range .Shown}}<tr><th class="{{.Result}}">{{.Result}}</th><td>{{.Name}}</td><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
+{{with .Passed}}<h2>Checks that passed: {{len .}}</h2><table>{{range .}}<tr><th>{{.Name}}</th><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
+{{if .V.Nodes}}<h2>Nodes ({{.Clock.Label}})</h2><div class="wide"><table><tr><th>node</th><th>answers changed</th><th>largest TTL</th><th>cached answers expired</th><th>last answer with a target</th><th>test queries answered</th><th>last test answer with a target</th></tr>{{range .V.Nodes}}<tr><th>{{.Node}}</th>{{range cells $.Clock .}}<td>{{.}}</td>{{end}}</tr>{{end}}</table></div>{{end}}
 {{if .V.Timeline}}<h2>Timeline ({{.Clock.Label}})</h2><table>{{range .V.Timeline}}<tr><th>{{$.Clock.Format .At}}</th><td>{{.Phase}}</td><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
+</details>
 {{if .V.Cut}}<p>Some details were omitted to keep this report within its size limit.</p>{{end}}
 </body></html>
 `))
@@ -338,10 +353,12 @@ func HTML(v *policy.EvacuationReport) (string, error) {
 	v = displayCopy(v)
 	list := chartBars(v)
 	shown, passed := foldChecks(v)
+	conclusion := Conclude(v)
 
 	var b strings.Builder
 	err := reportTemplate.Execute(&b, map[string]any{
-		"V": v, "Lead": leadSentences(v), "Facts": summaryRows(v), "Clock": clockOf(v), "Shown": shown, "Passed": passed,
+		"V": v, "Conclusion": conclusion, "Course": courseOf(v), "Lead": leadRows(v, conclusion), "Evidence": evidenceTitle(v),
+		"Facts": summaryRows(v), "Clock": clockOf(v), "Shown": shown, "Passed": passed,
 		"Bars": list, "Tail": drawTail(v.Tail), "Height": float64(len(list)*rowHeight + 4),
 	})
 	return b.String(), err

@@ -161,13 +161,13 @@ func TestReportIncludesObservations(t *testing.T) {
 	}
 
 	text := Markdown(&v)
-	for _, want := range []string{"| 15 of 20 |", "the rule keep-two acted", "1 client networks connected 4 times; 192.0.2.0/24 3 times to endpoint/web/a", "First failed probe"} {
+	for _, want := range []string{"| 15 of 20 |", "the rule keep-two acted", "4 requests from 1 client network", "192.0.2.0/24 3 times to server web/a", "First failed probe"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in\n%s", want, text)
 		}
 	}
 
-	if page, err := HTML(&v); err != nil || !strings.Contains(page, "detection") || !strings.Contains(page, "could not reach ns9") {
+	if page, err := HTML(&v); err != nil || !strings.Contains(page, "<span>Noticed</span> <b>1s</b>") || !strings.Contains(page, "could not reach ns9") {
 		t.Errorf("the picture of a failover lacks its spans (%v)", err)
 	}
 

@@ -13,11 +13,16 @@ const KindPractice = "practice"
 func displayCopy(stored *policy.EvacuationReport) *policy.EvacuationReport {
 	v := *stored
 	if practiced(&v) {
-		v.Kind = "practice run: no traffic was moved, and step times are estimates"
+		v.Kind = KindPractice
 		v.Title = "Practice run: " + v.Title
 	}
 	if v.Real {
 		v.Kind = "real failover"
+	}
+
+	v.Timeline = slices.Clone(v.Timeline)
+	for i, n := range v.Timeline {
+		v.Timeline[i].Phase, v.Timeline[i].Text = PhaseText(n.Phase, n.Text, v.Steps), NoteText(n.Text)
 	}
 	return &v
 }

@@ -50,9 +50,9 @@ func TestReportLeadsWithOutage(t *testing.T) {
 	}{
 		"complete": {up: 200, noted: known, want: []string{
 			"|---|---|\n| First failure to closed window | 1m36s |\n| Detection | 1m4s |\n| Publication | 1s |\n| Caches | 31s |", "waited for a quorum",
-			"traffic after the TTL window |",
+			"Traffic after cached answers expired was not measured",
 		}},
-		"first failure unknown": {up: 200, want: []string{"| at least 32s |\n| Publication |", "| Not measured | detection; "}},
+		"first failure unknown": {up: 200, want: []string{"| at least 32s |\n| Publication |", "| Not measured | detection |"}},
 		"early recovery":        {up: 70, noted: known, want: []string{"| 1m10s (until the targets recovered", "| Caches | 5s |"}},
 		"cut-off node": {up: 200, noted: known, asked: []string{"ns1", "ns2", "ns3"}, want: []string{
 			"| at least 1m36s |", "| Not measured | publication; caches |", "not confirmed by ns3", "| ns3 | not confirmed | not measured |",

@@ -28,16 +28,20 @@ func OutNow(s *policy.State, r *policy.Drill) (endpoints []string, since int64) 
 // ReportTailQuery returns the query for the traffic at a report's endpoints, from the decision until they began to
 // come back.
 func ReportTailQuery(s *policy.State, v *policy.EvacuationReport, endpoints []string) tail.Query {
+	q := s.TailQuery(endpoints, v.At.Decided, returnBegan(v))
+	q.ForReport = true
+	return q
+}
+
+// returnBegan returns when a report's targets began to come back, or 0 if they did not.
+func returnBegan(v *policy.EvacuationReport) int64 {
 	end := v.At.Restored
 	for i := range v.Steps {
 		if st := &v.Steps[i]; st.Kind == policy.StepRestore && st.StartedAt > v.At.Decided {
 			end = min(end, st.StartedAt)
 		}
 	}
-
-	q := s.TailQuery(endpoints, v.At.Decided, end)
-	q.ForReport = true
-	return q
+	return end
 }
 
 // AddTail returns v with the curve of the traffic at its targets, which may be nil.
@@ -81,22 +85,18 @@ func TrafficVerdict(v *policy.EvacuationReport) (verdict tail.Verdict, ok bool) 
 	return tail.Judge(tail.Query{}, v.Tail, policy.LimitOfSteps(v.Steps), facts), true
 }
 
-// tailRows returns the summary rows about a report's tail, if it has one.
-func tailRows(v *policy.EvacuationReport) [][2]string {
-	if v.Tail == nil {
-		return nil
+// trafficRows returns the summary rows about how the traffic left, and who still came afterwards.
+func trafficRows(v *policy.EvacuationReport) (list [][2]string) {
+	if v.Tail != nil {
+		list = append(list, [2]string{"Traffic leaving", v.Tail.Reached()})
 	}
 
-	list := [][2]string{{"Traffic leaving", v.Tail.Milestones()}}
-	verdict, ok := TrafficVerdict(v)
-	if !ok {
-		return append(list, [2]string{"Last measurement", v.Tail.String()})
-	}
-
-	list = append(list, [2]string{"Last measurement", verdict.Result + ": " + verdict.Text})
-	for _, r := range verdict.Rows {
-		cells := r.Cells(verdict.Limit)
-		list = append(list, [2]string{"Traffic at " + cells[0], fmt.Sprintf("%s: %s before, %s last, age %s, complete: %s, %s", cells[1], cells[2], cells[3], cells[4], cells[5], cells[6])})
+	if r := ResidualOf(v); r != nil && len(r.Top) > 0 {
+		var clients []string
+		for _, one := range r.Top {
+			clients = append(clients, fmt.Sprintf("%s %s to %s", one.Client, counted(one.Count, "time"), serverWords(one.To)))
+		}
+		list = append(list, [2]string{"Late clients", strings.Join(clients, "; ")})
 	}
 	return list
 }

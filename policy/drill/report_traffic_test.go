@@ -45,7 +45,7 @@ func TestReportsDrawTheTail(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, want := range []string{"`0s █▄?▁ 4s`", "50% gone: after 1s, 90% gone: not reached", `d="M50.0 10.0L235.0 10.0L420.0 75.0M790.0 133.5"`} {
+	for _, want := range []string{"`0s █▄?▁ 4s`", "50% gone: after 1s |", `d="M50.0 10.0L235.0 10.0L420.0 75.0M790.0 133.5"`} {
 		if text := Markdown(&v) + page; !strings.Contains(text, want) {
 			t.Errorf("%s is missing from:\n%s", want, text)
 		}

@@ -127,7 +127,7 @@ func TestDrillResults(t *testing.T) {
 		result, text      string
 	}{
 		"sound":                        {result: "done met", text: "Not checked | the drill cannot see an overload of pool standby"},
-		"a dead pool that nobody uses": {before: kill(stagingEndpoint), result: "done met", text: "Open connections | not measured"},
+		"a dead pool that nobody uses": {before: kill(stagingEndpoint), result: "done met", text: "after cached answers expired was not measured"},
 		"slow detection":               {edits: []string{"fall: 3", "fall: 16"}, result: "done missed", text: "over the target of 30s"},
 		"no monitor":                   {edits: unmonitored, result: "failed clients", text: "www.example.com at endpoint/first/a (it has no monitor)"},
 		"no clients":                   {edits: []string{"region/r0", "pool/staging"}, result: "failed clients", text: "no clients are sent"},

@@ -19,7 +19,7 @@ export default {
       const id = await link.first().innerText()
       await page.goto(`/drills/reports/${id}`)
       await page.waitForURL(`/incidents/${id}`)
-      await s.sees(page.getByText('Failover report'))
+      await s.sees(page.getByText('Report of an automatic failover'))
       await s.sees(page.getByText(/went from ap-southeast to/))
       await s.look(page, 'report')
     })

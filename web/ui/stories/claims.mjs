@@ -35,7 +35,7 @@ export default {
       }
       await check(heading(page), 'run')
       await page.getByRole('link', { name: 'View report' }).click()
-      await s.sees(page.getByText('Recovery time (new connections)', { exact: true }))
+      await s.sees(page.locator('summary', { hasText: /^Evidence/ }))
       await check(heading(page), 'report')
       await s.go(page, '/drills', 'Drills')
       await s.sees(

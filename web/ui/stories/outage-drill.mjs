@@ -34,6 +34,18 @@ export default {
       await s.look(page, 'outage report')
     })
 
+    await s.step('it has one verdict, and folds the evidence except in print', async () => {
+      const nodes = page.getByRole('heading', { name: 'Nodes' })
+      await s.gone(nodes)
+      await page.emulateMedia({ media: 'print' })
+      await s.sees(nodes)
+      await page.emulateMedia({ media: 'screen' })
+
+      await page.locator('summary', { hasText: /^Evidence/ }).click()
+      await s.sees(nodes)
+      assert.doesNotMatch(await page.getByRole('main').innerText(), /unsafe|flowing|not reached|draining|vantage/)
+    })
+
     await s.step("the report's table of nodes fits a laptop", async () => {
       await page.setViewportSize({ width: 1360, height: s.variant.height })
       const table = page.getByRole('table', { name: 'Nodes' })

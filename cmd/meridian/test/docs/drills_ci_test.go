@@ -54,8 +54,8 @@ func TestDrillsFromCI(t *testing.T) {
 		script, cli  string
 		junitFailure string
 	}{
-		{"weekly", 0, `Target: met. Recovery time: \d+(\.\d)?s\.`, `Open connections were not measured.*\n.*met its recovery time`, ""},
-		{"tight", 2, `Target: missed. Recovery time: \d+(\.\d)?s\.`, "missed its recovery time", "new connections moved in"},
+		{"weekly", 0, `Target: met. Recovery time: \d+(\.\d)?s\.`, `Recovery target met: .*\n(.*\n)*Traffic after cached answers expired was not measured`, ""},
+		{"tight", 2, `Target: missed. Recovery time: \d+(\.\d)?s\.`, "Recovery target missed", "new connections moved in"},
 		{"unmeasured", 2, "Target: not-measured", "was not measured", "the recovery time was not measured"},
 		{"blocked", 1, `ended as \w+: \w`, "blocked-window", "the drill did not complete"},
 	} {

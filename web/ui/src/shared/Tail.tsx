@@ -7,6 +7,9 @@ import { span } from './Time'
 
 type Tail = Schemas['Tail']
 
+/** A milestone in a longer step, in seconds, is rounded up to the step's end. */
+const longestExactStep = 5
+
 const percent = (v: number) => `${Number(v.toPrecision(3))}\u00a0%`
 
 /**
@@ -32,8 +35,11 @@ function curve({ startAt, points }: Tail) {
   return { times, values }
 }
 
-/** How traffic leaves a drained target, as a share of its rate before. */
-export function TailPanel({ tail }: { tail: Tail }) {
+/**
+ * How traffic leaves a drained target, as a share of its rate before.
+ * If the measurement has `ended`, it has no present rate, and leaves out the milestones that it did not last for.
+ */
+export function TailPanel({ tail, ended }: { tail: Tail; ended?: boolean }) {
   const { times, values } = curve(tail)
   const most = 25 * Math.ceil(Math.max(100, ...values.map((v) => v ?? 0)) / 25)
   const pending = tail.problem || times.length === 0 ? 'unknown' : 'not reached'
@@ -42,12 +48,16 @@ export function TailPanel({ tail }: { tail: Tail }) {
     [90, tail.gone90],
     [99, tail.gone99],
   ] as const
+  const shown = milestones.filter(([, seconds]) => !ended || seconds !== undefined)
+  const reached = tail.points.filter((p) => milestones.some(([, seconds]) => seconds === p.to))
+  const step = Math.max(0, ...reached.map((p) => p.to - p.from))
+  const source = tail.source === 'load' ? 'the loads that your servers report' : 'your access logs'
+  if (times.length < 2 && shown.length === 0) return null
+
   return (
     <Panel
       title="Traffic leaving"
-      note={
-        tail.source === 'load' ? 'Measured from the loads that your servers report.' : 'Measured from your access logs.'
-      }
+      note={`Measured from ${source}${step > longestExactStep ? `, in steps of ${span(step * 1000)}` : ''}.`}
     >
       {times.length > 1 && (
         <Chart
@@ -58,17 +68,21 @@ export function TailPanel({ tail }: { tail: Tail }) {
           lines={[{ label: 'Still arriving', color: 'var(--m-accent)', values, fill: true }]}
         />
       )}
-      <dl className="facts">
-        {milestones.map(([share, seconds]) => (
-          <div key={share}>
-            <dt>{share}&nbsp;% gone</dt>
-            <dd className="num">{seconds === undefined ? pending : `after ${span(seconds * 1000)}`}</dd>
-          </div>
-        ))}
-      </dl>
-      <Text size="sm" mt="xs">
-        {tail.text.replace(/^./, (c) => c.toUpperCase())}.
-      </Text>
+      {shown.length > 0 && (
+        <dl className="facts">
+          {shown.map(([share, seconds]) => (
+            <div key={share}>
+              <dt>{share}&nbsp;% gone</dt>
+              <dd className="num">{seconds === undefined ? pending : `after ${span(seconds * 1000)}`}</dd>
+            </div>
+          ))}
+        </dl>
+      )}
+      {!ended && (
+        <Text size="sm" mt="xs">
+          {tail.text.replace(/^./, (c) => c.toUpperCase())}.
+        </Text>
+      )}
     </Panel>
   )
 }

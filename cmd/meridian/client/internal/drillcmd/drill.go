@@ -17,13 +17,13 @@ import (
 func drillCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "drill",
-		Short: "Run failover drills and read their reports",
+		Short: "Run drills and read their reports",
 		Long: `A drill takes a region or another target out of service, holds it there, and brings it
 back. It follows a plan from drillPlans in the configuration, or simulates the outage
 that --outage names.
 
 Preflight checks run first. The drill aborts if the clients' new place fails or is overloaded,
-or an abort condition becomes true. It always removes its own controls.`,
+or an abort condition becomes true. It always ends its own drains and simulated outages.`,
 		Example: `  meridian drill start --outage region/us-east --rto 1m --wait
   meridian drill preflight weekly
   meridian drill start weekly --wait
@@ -81,9 +81,9 @@ func drillPlanSummary(p *api.DrillPlan) string {
 	case len(m.Outage) > 0:
 		return "simulate outage " + strings.Join(m.Outage, ", ")
 	case len(m.Down) > 0:
-		return "simulate down " + strings.Join(m.Down, ", ")
+		return "simulate outage, noticed at once, of " + strings.Join(m.Down, ", ")
 	case m.Vantage != "":
-		return "ignore vantage " + m.Vantage
+		return "ignore node " + m.Vantage
 	default:
 		return "silence " + m.Nameserver
 	}

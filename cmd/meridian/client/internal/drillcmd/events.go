@@ -30,7 +30,7 @@ func newEventPrinter(out, progress io.Writer) *eventPrinter {
 func (p *eventPrinter) print(r api.Drill, now time.Time) {
 	for _, n := range r.Timeline {
 		if text := eventText(r, n); text != "" && p.isNew(fmt.Sprint(n.At.UnixNano(), text)) {
-			printTimelineEntry(p.out, n.At, 10, n.Phase, text)
+			printTimelineEntry(p.out, n.At, phaseWidth(r), phaseText(r, n.Phase, n.Text), text)
 		}
 	}
 
@@ -68,7 +68,38 @@ func eventText(r api.Drill, n api.DrillNote) string {
 	case "awaiting-approval":
 		return n.Text + ": meridian drill approve " + r.Id
 	}
-	return strings.TrimPrefix(n.Text, n.Phase+": ")
+	return noteText(n)
+}
+
+// noteText returns the text of an entry of a timeline, without the name of its step if the phase says as much.
+func noteText(n api.DrillNote) string {
+	text := drill.NoteText(n.Text) // nodes of earlier releases send it as it is stored
+	name, rest, ok := strings.Cut(text, ": ")
+	if ok && (name == n.Phase || slices.Contains(builtInSteps[n.Phase], name)) {
+		return rest
+	}
+	return text
+}
+
+// builtInSteps has, by phase, the names that Meridian gives to the steps of a plan that has none of its own.
+var builtInSteps = map[string][]string{
+	policy.DrillDraining:   {"outage", "force-down", "ignore-vantage", "silence-node"},
+	policy.DrillRestoring:  {"restore", "restore-all"},
+	policy.DrillRecovering: {"recover"},
+}
+
+// phaseText returns the word for a phase of a run. text is as for drill.PhaseText.
+func phaseText(r api.Drill, phase, text string) string {
+	return drill.PhaseText(phase, text, storedSteps(r.Steps))
+}
+
+// phaseWidth returns the width of the column of phases while a run is followed.
+func phaseWidth(r api.Drill) int {
+	width := 0
+	for _, st := range r.Steps {
+		width = max(width, len(phaseText(r, st.Phase, st.Name)))
+	}
+	return width
 }
 
 // isHeldUp reports whether a step waits for something that the timeline does not name.

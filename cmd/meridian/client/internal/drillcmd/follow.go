@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -79,46 +78,26 @@ func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *cli.Connect
 		report, err = awaitReport(ctx, conn, id)
 	}
 	if r.Phase != "done" {
-		printBypasses(out, r)
-		return fmt.Errorf("failover drill %s did not complete: it ended as %s (%s): %s", id, r.Phase, r.Code, r.Problem)
-	}
-
-	if !r.Practice && !report.At.Decided.IsZero() {
-		fmt.Fprintln(out, openConnectionsText(report.Residual))
-	}
-
-	for _, c := range report.Checks {
-		switch c.Name {
-		case drill.CheckStopped:
-			fmt.Fprintf(out, "Note: %s.\n", c.Text)
-		case drill.CheckShared:
-			fmt.Fprintf(out, "The recovery time does not cover everybody, because %s.\n", c.Text)
+		if err == nil && report.Id != "" {
+			printFindings(out, id, drill.Conclude(storedReport(&report)))
+		} else {
+			printBypasses(out, r)
 		}
+		return fmt.Errorf("drill %s did not complete: it ended as %s (%s): %s", id, r.Phase, r.Code, r.Problem)
 	}
 
-	printBypasses(out, r)
-
-	outage := !report.At.First.IsZero()
-	switch {
-	case r.Practice:
+	if r.Practice {
 		printDrillSteps(out, r)
-		fmt.Fprintf(out, "Practice run %s is done. No traffic was moved.\n", id)
-	case err != nil && f.failOnMiss:
+	}
+
+	switch {
+	case err == nil:
+		printConclusion(out, &report)
+	case f.failOnMiss && !r.Practice:
 		return fmt.Errorf("drill %s is done, but its report could not be read: %w", id, err)
-	case err != nil:
-		fmt.Fprintf(out, "Drill %s is done, but its report could not be read: %v\n", id, err)
-	case report.Met != nil && !*report.Met:
-		fmt.Fprintf(out, "Drill %s is done but missed its recovery time: new connections moved in %s, and the target was %s.\n", id, recoveryText(&report), report.Rto)
-	case len(report.Missing) > 0:
-		fmt.Fprintf(out, "Drill %s is done. Its recovery time was not measured, because %s did not confirm the drain.\n", id, strings.Join(report.Missing, ", "))
-	case report.Met == nil && report.Rto != "":
-		fmt.Fprintf(out, "Drill %s is done. Its recovery time was not measured, because no TTL window closed while its targets were out.\n", id)
-	case (f.failOnMiss || outage) && report.Met != nil:
-		fmt.Fprintf(out, "Drill %s is done and met its recovery time: new connections moved in %s, and the target was %s.\n", id, recoveryText(&report), report.Rto)
-	case outage && report.Achieved != "":
-		fmt.Fprintf(out, "Drill %s is done: new connections moved in %s.\n", id, recoveryText(&report))
 	default:
-		fmt.Fprintf(out, "Drill %s is done.\n", id)
+		printBypasses(out, r)
+		fmt.Fprintf(out, "Drill %s is done, but its report could not be read: %v\n", id, err)
 	}
 
 	if !f.failOnMiss {
@@ -127,23 +106,10 @@ func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *cli.Connect
 	if err := checkHasTarget(&r.Plan, r.Practice); err != nil {
 		return err
 	}
-	if report.Met == nil || !*report.Met {
+	if drill.TargetResult(storedReport(&report)) != drill.TargetMet {
 		return cli.ErrFound
 	}
 	return nil
-}
-
-// openConnectionsText says who still came to a drill's targets after the TTL window. r is nil if that was not measured.
-func openConnectionsText(r *api.ReportResidual) string {
-	const advice = `See "Prepare your servers and clients" at /docs/start/prepare on any node.`
-	switch {
-	case r == nil:
-		return "Open connections were not measured: no access log covers the targets after the TTL window. " + advice
-	case r.Clients == 0:
-		return "The access logs show no request at the targets after the TTL window."
-	}
-	return fmt.Sprintf("%s from %s still reached the targets after the TTL window, as happens over open connections. %s",
-		cli.CountText(r.Count, "request"), cli.CountText(r.Clients, "client network"), advice)
 }
 
 // followTimeline prints a run's timeline as it grows, and to progress what holds up a step. It returns the run once

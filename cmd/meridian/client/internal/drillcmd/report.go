@@ -29,7 +29,7 @@ func drillReportCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "report [ID]",
 		Short: "Show a finished drill's report, or list all reports",
 		Long: `Print a drill's report as Markdown. With --as html, print a self-contained page with a
-chart of the steps. With --as junit, print JUnit XML, which CI systems show as test results.
+picture of the recovery. With --as junit, print JUnit XML, which CI systems show as test results.
 
 Without an ID, list all reports with their expected and achieved recovery times, which are
 for new connections. Both forms support -o json.`,
@@ -97,11 +97,9 @@ func listReports(cmd *cobra.Command, g *cli.GlobalFlags, kind, plan string, limi
 func printDrillReports(out io.Writer, list api.ReportList) {
 	var rows [][]string
 	for _, v := range list.Items {
-		met := "-"
-		if v.Met != nil && *v.Met {
-			met = "yes"
-		} else if v.Met != nil {
-			met = "no"
+		target := "-" // an automatic failover has none
+		if v.Drill != "" {
+			target = drill.TargetResult(storedReport(&v))
 		}
 
 		achieved := cli.OrDash(recoveryText(&v))
@@ -117,9 +115,9 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 		if v.Real {
 			v.Result += " (real failover)"
 		}
-		rows = append(rows, []string{v.Id, cli.OrDash(v.Plan), cli.FormatTime(v.At.Ended), MarkPractice(v.Result, v.Practice), cli.OrDash(v.Code), cli.OrDash(v.Rto), achieved, met})
+		rows = append(rows, []string{v.Id, cli.OrDash(v.Plan), cli.FormatTime(v.At.Ended), MarkPractice(v.Result, v.Practice), cli.OrDash(v.Code), cli.OrDash(v.Rto), achieved, target})
 	}
-	cli.PrintTable(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "MET"}, rows)
+	cli.PrintTable(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "TARGET"}, rows)
 
 	if list.More {
 		fmt.Fprintln(out, "There are older ones; use --limit.")

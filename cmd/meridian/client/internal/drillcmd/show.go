@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -27,7 +28,7 @@ func drillListCommand(g *cli.GlobalFlags) *cobra.Command {
 			}, func(out io.Writer, list api.DrillList) {
 				var rows [][]string
 				for _, r := range list.Items {
-					phase := MarkPractice(string(r.Phase), r.Practice)
+					phase := MarkPractice(phaseText(r, string(r.Phase), ""), r.Practice)
 					rows = append(rows, []string{
 						r.Id, r.Plan.Name, cli.FormatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor),
 						phase, cli.OrDash(r.Code),
@@ -58,9 +59,19 @@ func drillShowCommand(g *cli.GlobalFlags) *cobra.Command {
 				return follow.run(cmd, cmd.OutOrStdout(), conn, args[0])
 			}
 
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			var conn *cli.Connection
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, c *cli.Connection) (*http.Response, error) {
+				conn = c
 				return conn.GetDrill(ctx, args[0])
-			}, printDrill)
+			}, func(out io.Writer, r api.Drill) {
+				if r.Real {
+					printDrill(out, r)
+					return
+				}
+
+				printDrillDetails(out, r, g.Verbose)
+				printDrillEnd(cmd.Context(), out, conn, r)
+			})
 		},
 	}
 
@@ -76,13 +87,43 @@ func MarkPractice(text string, practice bool) string {
 	return text
 }
 
+// printDrillEnd prints the conclusion of a drill. It has none while it runs, if it was skipped, or once newer reports have
+// replaced its own.
+func printDrillEnd(ctx context.Context, out io.Writer, conn *cli.Connection, r api.Drill) {
+	if r.Over {
+		if report, _, err := cli.Decode[api.Report](cli.ReadResponse(conn.GetReport(ctx, r.Id))); err == nil {
+			printConclusion(out, &report)
+			return
+		}
+	}
+	printTargetResult(out, r)
+}
+
+// printTargetResult prints what a run says about its result without its report.
+func printTargetResult(out io.Writer, r api.Drill) {
+	printBypasses(out, r)
+	if r.Met != nil && !r.Practice {
+		fmt.Fprintf(out, "Recovery target of %s: %s", r.Plan.Rto, strings.ReplaceAll(r.TargetResult, "-", " "))
+		if r.Achieved != "" {
+			fmt.Fprintf(out, " (new connections moved in %s)", r.Achieved)
+		}
+		fmt.Fprintln(out)
+	}
+}
+
 func printDrill(out io.Writer, r api.Drill) {
 	if r.Real {
 		printFailover(out, r)
 		return
 	}
 
-	fmt.Fprintf(out, "%s  %s: %s\n%s; started by %s, %s", r.Id, r.Plan.Name, drillPlanSummary(&r.Plan), r.Phase, cmp.Or(r.ActorName, r.Actor), cli.FormatTime(r.CreatedAt))
+	printDrillDetails(out, r, false)
+	printTargetResult(out, r)
+}
+
+// printDrillDetails prints a drill's steps, checks and timeline. verbose is as for printChecks.
+func printDrillDetails(out io.Writer, r api.Drill, verbose bool) {
+	fmt.Fprintf(out, "%s  %s: %s\n%s; started by %s, %s", r.Id, r.Plan.Name, drillPlanSummary(&r.Plan), phaseText(r, string(r.Phase), ""), cmp.Or(r.ActorName, r.Actor), cli.FormatTime(r.CreatedAt))
 	if r.Practice {
 		fmt.Fprint(out, " (practice run)")
 	}
@@ -91,16 +132,6 @@ func printDrill(out io.Writer, r api.Drill) {
 	if r.Problem != "" {
 		fmt.Fprintf(out, "%s: %s\n", r.Code, r.Problem)
 	}
-
-	if r.Met != nil && !r.Practice {
-		fmt.Fprintf(out, "Recovery target of %s: %s", r.Plan.Rto, strings.ReplaceAll(r.TargetResult, "-", " "))
-		if r.Achieved != "" {
-			fmt.Fprintf(out, " (new connections moved in %s)", r.Achieved)
-		}
-		fmt.Fprintln(out)
-	}
-
-	printBypasses(out, r)
 	if !r.Over {
 		fmt.Fprintf(out, "Times out at %s.\n", cli.FormatTimeMillis(r.ExpiresAt))
 	}
@@ -112,12 +143,12 @@ func printDrill(out io.Writer, r api.Drill) {
 	printDrillSteps(out, r)
 	if len(r.Checks) > 0 {
 		fmt.Fprintln(out)
-		printPreflightChecks(out, r.Checks)
+		printChecks(out, r.Checks, verbose)
 	}
 
 	fmt.Fprintln(out)
 	for _, n := range r.Timeline {
-		printTimelineEntry(out, n.At, 16, string(n.Phase), n.Text)
+		printTimelineEntry(out, n.At, 16, phaseText(r, n.Phase, n.Text), noteText(n))
 	}
 }
 
@@ -139,6 +170,13 @@ func stepWait(r api.Drill, st api.DrillStepRun) string {
 	return fmt.Sprintf("Step %s waits, %s, for %s.", st.Name, until, st.WaitingFor)
 }
 
+// kindWords has the words for the kinds of steps that are not shown as the API names them.
+var kindWords = map[string]string{
+	policy.StepOutage:    "simulated outage of",
+	policy.StepForceDown: "simulated outage of",
+	policy.StepVantage:   "ignore node",
+}
+
 func printDrillSteps(out io.Writer, r api.Drill) {
 	var rows [][]string
 	for _, st := range r.Steps {
@@ -149,7 +187,7 @@ func printDrillSteps(out io.Writer, r api.Drill) {
 		if !st.EndedAt.IsZero() {
 			to = st.EndedAt.UTC().Format("15:04:05")
 		}
-		rows = append(rows, []string{st.Name, strings.TrimSpace(string(st.Kind) + " " + st.Text), string(st.State), from, to, cli.OrDash(st.Problem)})
+		rows = append(rows, []string{st.Name, strings.TrimSpace(cmp.Or(kindWords[string(st.Kind)], string(st.Kind)) + " " + st.Text), string(st.State), from, to, cli.OrDash(st.Problem)})
 	}
 	cli.PrintTable(out, []string{"STEP", "WHAT", "STATE", "FROM", "TO", "PROBLEM"}, rows)
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -41,6 +42,7 @@ func drillPreflightCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "preflight {PLAN | --outage TARGET}",
 		Short:   "Check whether a drill can start now",
+		Long:    "Check whether a drill can start now, and print the checks that did not pass. --verbose\nprints all of them. Only a check that fails keeps a drill from starting.",
 		Example: "  meridian drill preflight weekly\n  meridian drill preflight --outage region/us-east --rto 1m",
 		Args:    planOrOutage(&start), ValidArgsFunction: cli.CompleteArgs(g, drillPlanNames),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -52,14 +54,14 @@ func drillPreflightCommand(g *cli.GlobalFlags) *cobra.Command {
 				}
 				return conn.PreflightDrill(ctx, start.plan)
 			}, func(out io.Writer, v api.Preflight) {
-				printPreflightChecks(out, v.Checks)
+				printChecks(out, v.Checks, g.Verbose)
 				for _, c := range v.Checks {
 					if c.Result == "fail" && failed == "" {
 						failed = c.Name
 					}
 				}
 				if v.Ok {
-					fmt.Fprintf(out, "\nDrill %s is ready to start.\n", name)
+					fmt.Fprintf(out, "Drill %s is ready to start.\n", name)
 				}
 			})
 			if err == nil && failed != "" {
@@ -97,6 +99,23 @@ func planOrOutage(start *drillOptions) cobra.PositionalArgs {
 	}
 }
 
+// printChecks prints the checks that did not pass and counts the rest, or prints all if verbose is set.
+func printChecks(out io.Writer, checks []api.DrillCheck, verbose bool) {
+	shown := slices.DeleteFunc(slices.Clone(checks), func(c api.DrillCheck) bool {
+		return !verbose && c.Result == policy.CheckOK && !drill.IsUnchecked(c.Name)
+	})
+
+	noun := "check"
+	if len(shown) > 0 {
+		printPreflightChecks(out, shown)
+		fmt.Fprintln(out)
+		noun = "other check"
+	}
+	if passed := len(checks) - len(shown); passed > 0 {
+		fmt.Fprintf(out, "%s passed; --verbose lists all.\n", cli.CountText(passed, noun))
+	}
+}
+
 func printPreflightChecks(out io.Writer, checks []api.DrillCheck) {
 	var rows [][]string
 	for _, c := range checks {
@@ -119,7 +138,7 @@ func drillStartCommand(g *cli.GlobalFlags) *cobra.Command {
 		Long: `Start a drill from a plan. It waits for any required approvals and runs the preflight
 checks before its first step.
 
---outage needs no plan, but the editor role. Every vantage treats its probes of the target as
+--outage needs no plan, but the editor role. The health checks of the target then count as
 timed out, and the drill measures how long new connections would have failed.
 
 --practice runs the checks and shows when each step would happen, without moving traffic.

@@ -12,7 +12,7 @@ import { windowNodes } from '../../shared/windowNodes'
 import css from './Drills.module.css'
 import { Result } from './Result'
 import { Track } from './Steps'
-import { type Drill, clock, kindWord, phaseOf, progress, stepText } from './words'
+import { type Drill, clock, kindWord, phaseOf, progress, shownPhase, stepText } from './words'
 
 const about: Record<string, string> = {
   window: 'until cached answers expire at resolvers that respect TTLs', 'lower-ttl': 'until cached answers with the old, longer TTL expire',
@@ -41,7 +41,7 @@ export function Countdown({ drill }: { drill: Drill }) {
 export function RunningNow({ drill }: { drill: Drill }) {
   return (
     <Panel className={`panel ${css.running}`} title={<Go to="/drills/$id" params={{ id: drill.id }} fw={600}>{drill.plan.title || drill.plan.name}</Go>} note={<span className="mono">{drill.id}</span>}
-      actions={<Result phase={drill.phase} practice={drill.practice} />}>
+      actions={<Result phase={shownPhase(drill.phase, drill.steps)} practice={drill.practice} />}>
       <Stack gap="sm">
         <Countdown drill={drill} />
         <Track steps={drill.steps} />

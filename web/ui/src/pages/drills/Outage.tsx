@@ -2,7 +2,7 @@ import type { Schemas } from '../../api/client'
 import { recoveryText } from './words'
 
 /** The first facts of a failover report: how long clients were affected, and where the time went. */
-export function Outage({ of, unmeasured }: { of: Schemas['ReportOutage']; unmeasured?: string }) {
+export function Outage({ of }: { of: Schemas['ReportOutage'] }) {
   const timings = [
     {
       name: of.recovered ? 'First failure to recovery' : 'First failure to cache expiry',
@@ -14,7 +14,6 @@ export function Outage({ of, unmeasured }: { of: Schemas['ReportOutage']; unmeas
     { name: 'Caches', duration: of.caches },
   ]
   const missing = timings.filter((t) => !t.duration).map((t) => t.name.toLowerCase())
-  if (unmeasured) missing.push(unmeasured)
 
   return (
     <>

@@ -27,7 +27,7 @@ import { Result } from './Result'
 import { StartFailover } from './StartFailover'
 import { Checks, Steps } from './Steps'
 import { Trend } from './Trend'
-import { type Plan, assumptions, phaseOf, planText, rampText, recoveryText, scheduleText, trend } from './words'
+import { type Plan, assumptions, phaseOf, planText, rampText, recoveryText, scheduleText, shownPhase, trend } from './words'
 
 const route = getRouteApi('/app/drills/plans/$name')
 
@@ -57,7 +57,7 @@ function Shown({ got }: { got: Got<Plan> }) {
   const busy = going && going.plan.name !== plan.name ? `Drill ${going.id} (${going.plan.name}) is running. Only one drill can run at a time.` : going ? `This plan is already running as ${going.id}.` : undefined
   return (
     <Page title={plan.title || plan.name} lead={<>{planText(plan)} · <span className="mono">{plan.name}</span>{plan.practice && ' · Practice only: no traffic moves'} <ManagedBy of={plan} /></>}
-      status={going?.plan.name === plan.name ? <StatusBadge {...phaseOf(going.phase)} /> : check && <StatusBadge state={!check.ok ? 'down' : check.checks.some((c) => c.result === 'warn') ? 'degraded' : 'up'} word={!check.ok ? 'a drill cannot run now' : 'ready to run'} />}
+      status={going?.plan.name === plan.name ? <StatusBadge {...phaseOf(shownPhase(going.phase, going.steps))} /> : check && <StatusBadge state={!check.ok ? 'down' : check.checks.some((c) => c.result === 'warn') ? 'degraded' : 'up'} word={!check.ok ? 'a drill cannot run now' : 'ready to run'} />}
       actions={<>
         <Start plan={plan} refused={busy ?? (failing.length > 0 ? `Preflight failed: ${failing.map((c) => c.text).join('; ')}` : undefined)} assume={assume} />
         {!plan.simulate && !plan.practice && <StartFailover plan={plan.name} />}
@@ -94,7 +94,7 @@ function Shown({ got }: { got: Got<Plan> }) {
         <div><Panel title="Runs" note={runs?.more ? <Go to="/drills" search={{ plan: plan.name }} size="xs" className="underlined">All runs</Go> : String(mine.length)}>
           {mine.length === 0 ? <Text size="sm" c="dimmed">This plan has had no drill yet. Try a practice run, which checks whether the drill could start and shows when each step would happen. A practice run changes nothing.</Text> : (
             <ul className="plainlist">{mine.map((d) => (
-              <li key={d.id} className="change"><Group gap="xs"><Go to="/drills/$id" params={{ id: d.id }} className="mono">{d.id}</Go><Result phase={d.phase} practice={d.practice} met={reports?.find((r) => r.drill === d.id)?.met} /><Text size="xs" c="dimmed">{[d.code, d.reason || (d.due && 'scheduled'), actorText(d.actor, d.actorName)].filter(Boolean).join(' · ')}</Text></Group><Text size="xs" c="dimmed"><Time at={d.startedAt ?? d.createdAt} /></Text></li>
+              <li key={d.id} className="change"><Group gap="xs"><Go to="/drills/$id" params={{ id: d.id }} className="mono">{d.id}</Go><Result phase={d.phase === 'draining' && plan.simulate ? 'simulating' : d.phase} practice={d.practice} unmeasured={d.targetResult === 'not-measured'} met={reports?.find((r) => r.drill === d.id)?.met} /><Text size="xs" c="dimmed">{[d.code, d.reason || (d.due && 'scheduled'), actorText(d.actor, d.actorName)].filter(Boolean).join(' · ')}</Text></Group><Text size="xs" c="dimmed"><Time at={d.startedAt ?? d.createdAt} /></Text></li>
             ))}</ul>
           )}
         </Panel></div>

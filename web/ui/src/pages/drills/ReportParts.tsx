@@ -6,8 +6,7 @@ import { type Column, DataTable } from '../../shared/DataTable'
 import { countryName } from '../../shared/Effect'
 import { StatusBadge } from '../../shared/Status'
 import { Time, parseDuration, span } from '../../shared/Time'
-import css from './Drills.module.css'
-import { type Report, after, exact } from './words'
+import { type Report, after } from './words'
 
 type Node = Schemas['ReportNode']
 
@@ -20,56 +19,21 @@ export function Nodes({ nodes, at, outage }: { nodes: Node[]; at: Report['at']; 
     return [
       { key: 'node', title: 'Node', width: 'minmax(116px, 1fr)', sort: (n) => n.node, cell: (n) => <b className="mono">{n.node}</b> },
       { key: 'told', title: 'Status', width: '112px', cell: (n) => <StatusBadge state={n.reachable ? 'up' : 'down'} word={n.reachable ? 'reachable' : 'unreachable'} /> },
-      { key: 'published', title: 'Applied', width: '88px', align: 'right', cell: (n) => when(n.publishedAt, 'unknown') },
+      { key: 'published', title: 'Changed', width: '88px', align: 'right', cell: (n) => when(n.publishedAt, 'unknown') },
       { key: 'last', title: 'Last served', width: 'minmax(96px, 1fr)', align: 'right', cell: (n) => when(n.lastAnswerAt, n.publishedAt ? 'none' : 'unknown') },
       ...(asked ? [
         { key: 'asked', title: 'Answered', width: '96px', align: 'right' as const, sort: (n: Node) => (n.asked ? (n.answered ?? 0) / n.asked : 2), cell: (n: Node) => n.asked ? <span className="num" style={{ color: (n.answered ?? 0) < n.asked ? 'var(--m-down-text)' : undefined }}>{n.answered ?? 0}/{n.asked}</span> : <Text span size="sm" c="dimmed">–</Text> },
         { key: 'seen', title: 'Last seen', width: 'minmax(80px, 1fr)', align: 'right' as const, cell: (n: Node) => when(n.lastSeenAt, n.answered ? 'never' : 'unknown') },
       ] : []),
       { key: 'ttl', title: 'TTL', width: '60px', align: 'right', cell: (n) => n.maxTTL !== undefined ? <span className="num">{n.maxTTL} s</span> : '' },
-      { key: 'closed', title: 'Closed', width: 'minmax(98px, 1fr)', align: 'right', cell: (n) => when(n.closesAt) },
+      { key: 'closed', title: 'Expired', width: 'minmax(98px, 1fr)', align: 'right', cell: (n) => when(n.closesAt) },
     ]
   }, [start, asked])
   return (
     <Stack gap="md">
-      {start !== undefined && nodes.length <= 24 && <Picture nodes={nodes} start={start} origin={outage ? 'outage' : 'decided'} />}
       <DataTable label="Nodes" rows={nodes} columns={columns} id={(n) => n.node} height="400px" />
       {asked && <Text size="xs" c="dimmed">“Last served” is when the node last put a removed server in a DNS answer. To verify this, the nodes also send test DNS queries (20 per second at first). “Answered” counts the test queries that the node answered. “Last seen” is the last time that a test query got the old answer.</Text>}
     </Stack>
-  )
-}
-
-/** One clock for all nodes, from `start` on: until when each gave the old answer, and until when resolvers may have held it. */
-function Picture({ nodes, start, origin }: { nodes: Node[]; start: number; origin: string }) {
-  const ms = (t?: string) => (t ? Math.max(new Date(t).getTime() - start, 0) : undefined)
-  const end = Math.max(1, ...nodes.flatMap((n) => [ms(n.publishedAt) ?? 0, ms(n.lastAnswerAt) ?? 0, ms(n.lastSeenAt) ?? 0, ms(n.closesAt) ?? 0]))
-  const left = (v: number) => `${(v / end) * 100}%`
-  return (
-    <div>
-      <ul className={css.nodes}>
-        {nodes.map((n) => {
-          const served = Math.max(ms(n.publishedAt) ?? 0, ms(n.lastAnswerAt) ?? 0)
-          const seen = ms(n.lastSeenAt), closes = ms(n.closesAt)
-          const text = [n.publishedAt && `applied ${after(start, n.publishedAt)}`, n.lastSeenAt && `last seen ${after(start, n.lastSeenAt)}`, n.closesAt && `window closed ${after(start, n.closesAt)}`].filter(Boolean).join(', ')
-          return (
-            <li key={n.node}>
-              <b className="mono">{n.node}</b>
-              <span className={css.lane} role="img" aria-label={`${n.node}: ${text || 'no data'}`} title={text}>
-                {closes !== undefined && <i data-part="window" style={{ width: left(closes) }} />}
-                {served > 0 && <i data-part="old" style={{ width: left(served) }} />}
-                {seen !== undefined && <i data-part="seen" style={{ left: left(seen) }} />}
-              </span>
-            </li>
-          )
-        })}
-        <li aria-hidden="true"><span /><span className={css.axis}>{[0, 0.25, 0.5, 0.75, 1].map((f) => <small key={f} className="num">{f === 0 ? origin : `+${exact(end * f)}`}</small>)}</span></li>
-      </ul>
-      <div className="legend">
-        <span><i className="swatch" style={{ background: 'var(--m-down)' }} />old answer served</span>
-        <span><i className="swatch" style={{ background: 'var(--m-drained)' }} />may still be cached</span>
-        {nodes.some((n) => n.lastSeenAt) && <span><i className="swatch" style={{ background: 'var(--mantine-color-text)', width: 3 }} />last seen by a client</span>}
-      </div>
-    </div>
   )
 }
 
@@ -84,6 +48,5 @@ export function Residual({ of }: { of: Schemas['ReportResidual'] }) {
     { key: 'count', title: 'Requests', width: '88px', align: 'right', cell: (r) => <span className="num">{r.count}</span> },
     { key: 'after', title: 'Last seen', width: '150px', align: 'right', cell: (r) => <span className="num" title={r.lastAt}>{span(parseDuration(r.after))} late</span> },
   ], [of])
-  if (of.clients === 0) return <Text size="sm">The uploaded logs show no late traffic: no client used the removed servers after cached DNS answers expired.</Text>
   return <DataTable label="Clients seen after cached answers expired" rows={of.top} columns={columns} id={(r) => `${r.client} ${r.to} ${r.source ?? ''}`} />
 }

@@ -17,14 +17,16 @@ interface Props {
   phase: string
   met?: boolean
   practice?: boolean
+  /** It has a recovery target, but no recovery time to compare with it. */
+  unmeasured?: boolean
   size?: 'sm' | 'md'
 }
 
 /** The phase or outcome of a run. A practice run or a missed recovery target is never green. */
-export function Result({ phase, met, practice, size }: Props) {
+export function Result({ phase, met, practice, unmeasured, size }: Props) {
   return (
     <span className={css.result}>
-      <StatusBadge {...resultOf(phase, met, practice)} size={size} />
+      <StatusBadge {...resultOf(phase, met, practice, unmeasured)} size={size} />
       {practice && <Practice />}
     </span>
   )

@@ -1,4 +1,4 @@
-import { Alert, Button, Group, Stack, Text } from '@mantine/core'
+import { Alert, Button, Stack, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link, getRouteApi } from '@tanstack/react-router'
 
@@ -17,10 +17,11 @@ import { EditPlan, PlanName } from './EditPlan'
 import { FailoverRun } from './FailoverRun'
 import { outageStart } from './findings'
 import { CallsInFlight } from './FailoverActions'
+import { Lead, LeadBadge } from './Lead'
 import { Result } from './Result'
 import { Bypass, RunChecks } from './RunChecks'
 import { Notes, Steps, Track } from './Steps'
-import { type Drill, type Report, planText, recoveryText, resultOf } from './words'
+import { type Drill, type Report, planText, recoveryText, resultOf, shownPhase } from './words'
 
 const route = getRouteApi('/app/drills/$id')
 
@@ -42,14 +43,14 @@ function Shown({ drill }: { drill: Drill }) {
     refetchInterval: (q) => (q.state.data ? false : 1000), // the report is written just after the run ends
   }).data?.body
   // Only the report knows whether the target was met, so stay neutral until it arrives.
-  const phase = drill.phase === 'done' && !drill.practice && !report ? 'finished' : drill.phase
+  const phase = drill.phase === 'done' && !drill.practice && !report ? 'finished' : shownPhase(drill.phase, drill.steps)
   return (
-    <Page title={title} status={<Result phase={phase} met={report?.met} practice={drill.practice} size="md" />} lead={planText(drill.plan)}
+    <Page title={title} status={report ? <LeadBadge report={report} /> : <Result phase={phase} practice={drill.practice} size="md" />} lead={planText(drill.plan)}
       actions={<><Approve drill={drill} /><Abort drill={drill} />{drill.over && <EditPlan name={drill.plan.name} />}<CopyAs curl={{ path: `/drills/${drill.id}` }} cli={`drill show ${drill.id}`} json={drill} /></>}>
       {drill.over ? <Outcome drill={drill} phase={phase} report={report} /> : (
         <Panel className={`panel ${css.running}`} title="Current step"><Stack gap="md"><Countdown drill={drill} /><Track steps={drill.steps} /></Stack></Panel>
       )}
-      <Bypass checks={drill.checks} />
+      {!report && <Bypass checks={drill.checks} />}
       <dl className="facts">
         <div><dt>Run</dt><dd className="mono">{drill.id}</dd></div>
         <div><dt>Plan</dt><dd><PlanName name={drill.plan.name} /></dd></div>
@@ -66,7 +67,7 @@ function Shown({ drill }: { drill: Drill }) {
         </div>
         <div>
           {!drill.over && controls.length > 0 && <Panel title="Progress by node"><Stack gap="md">{controls.slice(0, 12).map((c) => <ControlWindow key={c} id={c} />)}</Stack></Panel>}
-          <Panel title="Timeline" note={began && 'from the start of the outage or drain'}><Notes notes={drill.timeline} newest={!drill.over} from={began} /></Panel>
+          <Panel title="Timeline" note={began && 'from the start of the outage or drain'}><Notes notes={drill.timeline} steps={drill.steps} newest={!drill.over} from={began} /></Panel>
         </div>
       </div>
     </Page>
@@ -75,20 +76,20 @@ function Shown({ drill }: { drill: Drill }) {
 
 const outcomeColor = { up: 'green', degraded: 'yellow', down: 'red', drained: 'gray', unknown: 'gray' } as const
 
-function outcomeTitle(drill: Drill, met?: boolean): string {
+function outcomeTitle(drill: Drill): string {
   const run = drill.practice ? 'Practice run' : 'Drill'
-  if (drill.phase === 'done') return `${run} complete${met === false ? ', but it missed the recovery target' : met ? ', and it met the recovery target' : ''}`
+  if (drill.phase === 'done') return `${run} complete`
   return `${run} ${drill.phase}${drill.code && drill.code !== drill.phase ? ` (${drill.code})` : ''}`
 }
 
 function Outcome({ drill, phase, report }: { drill: Drill; phase: string; report?: Report }) {
+  const restored = !drill.practice && <Text size="sm">None of this drill’s drains or simulated outages is still active.</Text>
+  if (report) return <><Lead report={report} title={outcomeTitle(drill)} actions={<Button component={Link} to={`/drills/reports/${drill.id}`} size="compact-sm" variant="default">View report</Button>} />{restored}</>
   return (
-    <Alert variant="light" color={outcomeColor[resultOf(phase, report?.met, drill.practice).state]} title={outcomeTitle(drill, report?.met)}>
+    <Alert variant="light" color={outcomeColor[resultOf(phase, undefined, drill.practice).state]} title={outcomeTitle(drill)}>
       <Stack gap="xs">
         {drill.problem && <Text size="sm">{drill.problem}</Text>}
-        {report?.achieved && <Text size="sm">New connections moved within <b>{recoveryText(report.achieved, report.rto)}</b>.{report.rto && <> The target was <span className="nowrap">{recoveryText(report.rto)}</span>.</>}</Text>}
-        <Text size="sm">{drill.practice ? 'No traffic moved.' : 'None of this drill’s drains or simulated outages is still active.'}</Text>
-        {report && <Group><Button component={Link} to={`/drills/reports/${drill.id}`} size="compact-sm" variant="default">View report</Button></Group>}
+        {restored}
       </Stack>
     </Alert>
   )

@@ -1,7 +1,6 @@
 import { Alert, Stack, Text } from '@mantine/core'
 
-import css from './Drills.module.css'
-import { type Check, bypassOf, hasPassed, isUnchecked } from './findings'
+import { type Check, bypassOf, hasPassed } from './findings'
 import { Checks } from './Steps'
 
 interface Props {
@@ -23,19 +22,6 @@ export function RunChecks({ checks = [] }: Props) {
         </details>
       )}
     </Stack>
-  )
-}
-
-/** The row of a report's summary that says what the drill could not see. */
-export function NotChecked({ checks = [] }: Props) {
-  const texts = checks.filter(isUnchecked).map((c) => c.text)
-  if (texts.length === 0) return null
-
-  return (
-    <div className={css.unchecked} data-long>
-      <dt>Not checked</dt>
-      <dd>{texts.join('; ')}</dd>
-    </div>
   )
 }
 

@@ -7,7 +7,7 @@ import { type State, StateIcon } from '../../shared/Status'
 import { fullTime, span, spoken, useNow } from '../../shared/Time'
 import css from './Drills.module.css'
 import { isUnchecked } from './findings'
-import { type StepRun, after, kindWord, noteText, phaseOf, stepText, track } from './words'
+import { type StepRun, after, kindWord, noteText, phaseOf, shownPhase, stepText, track } from './words'
 
 const stepState: Record<StepRun['state'], State> = { waiting: 'unknown', running: 'drained', done: 'up', failed: 'down', skipped: 'unknown', would: 'unknown' }
 const stepWord: Record<StepRun['state'], string> = { waiting: 'waiting', running: 'running', done: 'done', failed: 'failed', skipped: 'skipped', would: 'would run' }
@@ -75,7 +75,7 @@ export function Checks({ checks }: { checks: readonly Schemas['DrillCheck'][] })
 }
 
 /** What happened, the newest first while it goes on. */
-export function Notes({ notes, newest, from }: { notes: readonly Schemas['DrillNote'][]; newest?: boolean; from?: string }) {
+export function Notes({ notes, steps = [], newest, from }: { notes: readonly Schemas['DrillNote'][]; steps?: readonly StepRun[]; newest?: boolean; from?: string }) {
   const [zone] = useZone()
   const list = newest ? [...notes].reverse() : notes
   if (list.length === 0) return <Text size="sm" c="dimmed">No events yet.</Text>
@@ -83,8 +83,9 @@ export function Notes({ notes, newest, from }: { notes: readonly Schemas['DrillN
     <ol className={css.notes} aria-label="Timeline">
       {list.map((n, i) => {
         const whole = fullTime(new Date(n.at), zone)
-        const text = noteText(n)
-        return <li key={i}><time dateTime={n.at} title={whole} className="num">{from ? after(new Date(from).getTime(), n.at) : whole.slice(11, 19)}</time><span><Text span size="xs" c="dimmed">{phaseOf(n.phase).word}{text && ' · '}</Text>{spoken(text)}</span></li>
+        const phase = shownPhase(n.phase, steps, n.text)
+        const text = noteText({ phase, text: n.text })
+        return <li key={i}><time dateTime={n.at} title={whole} className="num">{from ? after(new Date(from).getTime(), n.at) : whole.slice(11, 19)}</time><span><Text span size="xs" c="dimmed">{phaseOf(phase).word}{text && ' · '}</Text>{spoken(text)}</span></li>
       })}
     </ol>
   )

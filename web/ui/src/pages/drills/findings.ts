@@ -1,9 +1,9 @@
 import type { Schemas } from '../../api/client'
+import { takesOut } from './words'
 
 export type Check = Schemas['DrillCheck']
 
 const unchecked = ['unmonitored', 'unreported-load', 'unseen-errors', 'unresolved', 'unmeasured-traffic', 'lost-nodes']
-const takesOut = ['outage', 'drain', 'force-down', 'ignore-vantage', 'silence-node']
 
 /** Reports whether a check says what the drill could not see. */
 export const isUnchecked = (check: Check) => unchecked.includes(check.name)

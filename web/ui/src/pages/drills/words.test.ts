@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { type Report, type StepRun, assumptions, clock, compared, failoverText, noteText, progress, rampText, recoveryText, resultOf, scheduleText, track, trend } from './words'
+import { type Report, type StepRun, assumptions, clock, compared, noteText, progress, rampText, recoveryText, resultOf, scheduleText, shownPhase, track, trend } from './words'
 
 const step = (s: Partial<StepRun>): StepRun => ({ name: 's', kind: 'wait', group: 0, phase: 'holding', state: 'waiting', ...s })
 
@@ -67,9 +67,10 @@ describe('a ramp', () => {
   })
 })
 
-describe('a failover', () => {
-  it('says how long it went unseen, from the first failed health check until the failure was confirmed', () => {
-    expect(failoverText({ first: '2026-01-02T03:04:05Z', decided: '2026-01-02T03:04:08Z' })).toBe('3 s from the first failed health check until the failure was confirmed')
-    expect(failoverText({ decided: '2026-01-02T03:04:08Z' })).toBeUndefined()
+describe('a simulated outage', () => {
+  it('is not called a drain, even beside one', () => {
+    const steps = [step({ name: 'a', kind: 'drain', phase: 'draining', state: 'done' }), step({ name: 'b', kind: 'outage', phase: 'draining', state: 'running' })]
+    expect(['a: drained x', 'b failed: y', undefined].map((text) => shownPhase('draining', steps, text))).toEqual(['draining', 'simulating', 'simulating'])
+    expect(track(steps).map((p) => p.phase)).toEqual(['draining', 'simulating'])
   })
 })

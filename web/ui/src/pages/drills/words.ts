@@ -13,7 +13,8 @@ export const phases: Record<string, { word: string; state: State }> = {
   preflight: { word: 'preflight', state: 'drained' },
   lowering: { word: 'lowering TTLs', state: 'drained' },
   draining: { word: 'draining', state: 'drained' },
-  window: { word: 'TTL window', state: 'drained' },
+  simulating: { word: 'simulated outage', state: 'drained' }, // see shownPhase
+  window: { word: 'cache expiry', state: 'drained' },
   holding: { word: 'holding', state: 'drained' },
   running: { word: 'running', state: 'drained' },
   paused: { word: 'paused', state: 'down' },
@@ -31,11 +32,25 @@ export const phases: Record<string, { word: string; state: State }> = {
 
 export const phaseOf = (phase: string) => phases[phase] ?? { word: phase, state: 'unknown' as State }
 
+/** The kinds of steps that take something out of service. */
+export const takesOut = ['drain', 'outage', 'force-down', 'ignore-vantage', 'silence-node']
+
+/** Reports whether the first of some steps that takes anything out of service only simulates its outage. */
+export const isSimulated = (steps: readonly StepRun[]) => (steps.find((s) => takesOut.includes(s.kind))?.kind ?? 'drain') !== 'drain'
+
+/** The phase to show: the API has a simulated outage in the phase of a drain. `text` is an entry of the timeline; without one, the running step decides. */
+export function shownPhase(phase: string, steps: readonly StepRun[], text?: string): string {
+  if (phase !== 'draining') return phase
+  const step = steps.find((s) => (text ? s.name === text.split(/:? /)[0] : s.state === 'running' && s.phase === phase))
+  return isSimulated(step ? [step] : steps) ? 'simulating' : phase
+}
+
 /** How a run ended. Practice proves nothing about recovery, so it is neutral. */
-export function resultOf(result: string, met?: boolean, practice?: boolean): { word: string; state: State } {
+export function resultOf(result: string, met?: boolean, practice?: boolean, unmeasured?: boolean): { word: string; state: State } {
   const phase = phaseOf(result)
   if (phase.state !== 'up') return phase
   if (practice) return { ...phase, state: 'unknown' }
+  if (unmeasured) return { word: 'not measured', state: 'unknown' }
   return met === false ? { word: 'target missed', state: 'degraded' } : phase
 }
 
@@ -49,8 +64,8 @@ export function recoveryText(duration: string, target?: string): string {
 }
 
 const kinds: Record<StepRun['kind'], string> = {
-  approval: 'approval', preflight: 'preflight', 'lower-ttl': 'lower TTLs', drain: 'drain', outage: 'simulate outage', 'force-down': 'force down', 'ignore-vantage': 'ignore node',
-  'silence-node': 'silence node', window: 'TTL window', restore: 'restore', webhook: 'webhook', 'wait-for': 'wait for', wait: 'wait',
+  approval: 'approval', preflight: 'preflight', 'lower-ttl': 'lower TTLs', drain: 'drain', outage: 'simulate outage', 'force-down': 'simulate outage', 'ignore-vantage': 'ignore node',
+  'silence-node': 'silence node', window: 'cache expiry', restore: 'restore', webhook: 'webhook', 'wait-for': 'wait for', wait: 'wait',
   'until-below': 'wait for traffic below',
 }
 export const kindWord = (k: string) => kinds[k as StepRun['kind']] ?? k
@@ -61,7 +76,7 @@ export function stepText(s: StepRun): string | undefined {
   return s.kind === 'wait' && s.text && parseDuration(s.text) > 0 ? span(parseDuration(s.text)) : s.text
 }
 
-const stepOfPhase: Record<string, string> = { 'waiting-approval': 'approval', lowering: 'lower-ttl', draining: 'drain', restoring: 'restore', recovering: 'recover' }
+const stepOfPhase: Record<string, string> = { 'waiting-approval': 'approval', lowering: 'lower-ttl', draining: 'drain', simulating: 'outage', restoring: 'restore', recovering: 'recover' }
 
 /** A timeline entry without its step's name, if that only repeats the phase shown beside it. */
 export function noteText({ phase, text }: { phase: string; text: string }): string {
@@ -75,10 +90,10 @@ export function planText(p: Plan): string {
   const some = (l: readonly string[]) => (l.length > 3 ? `${l.slice(0, 3).join(', ')} and ${l.length - 3} more` : l.join(', '))
   if (p.evacuate?.length) return `Evacuate ${some(p.evacuate)}`
   if (p.simulate?.outage?.length) return `Simulate an outage of ${some(p.simulate.outage)}`
-  if (p.simulate?.down?.length) return `Force ${some(p.simulate.down)} down`
+  if (p.simulate?.down?.length) return `Simulate an outage of ${some(p.simulate.down)} that is noticed at once`
   if (p.simulate?.vantage) return `Ignore probes from ${p.simulate.vantage}`
   if (p.simulate?.nameserver) return `Silence DNS on ${p.simulate.nameserver}`
-  return `${p.steps?.length ?? 0}-step runbook`
+  return `${p.steps?.length ?? 0}-step plan`
 }
 
 /** What a plan would have clients see, as /answers and /explain assume it. */
@@ -124,8 +139,9 @@ export function track(steps: readonly StepRun[]): { phase: string; state: 'waiti
   const out: { phase: string; steps: StepRun[] }[] = []
   for (const s of steps) {
     const last = out.at(-1)
-    if (last?.phase === s.phase) last.steps.push(s)
-    else out.push({ phase: s.phase, steps: [s] })
+    const phase = shownPhase(s.phase, [s])
+    if (last?.phase === phase) last.steps.push(s)
+    else out.push({ phase, steps: [s] })
   }
   const has = (l: StepRun[], state: StepRun['state']) => l.some((s) => s.state === state)
   return out.map(({ phase, steps: l }) => ({
@@ -157,12 +173,6 @@ export function rampText(p: Pick<Plan, 'ramp' | 'returnOver'>): string | undefin
   const out = r && (r.steps ? `traffic drops to ${r.steps.join(', ')} %, one step every ${time(r.every)}` : `traffic drains in ten steps over ${time(r.over)}`)
   const parts = [out, p.returnOver && `traffic returns over ${time(p.returnOver)}`].filter(Boolean)
   return parts.length > 0 ? parts.join('; ') : undefined
-}
-
-/** How long a failure went without a verdict. */
-export function failoverText(at: Report['at']): string | undefined {
-  if (!at.first || !at.decided) return undefined
-  return `${span(new Date(at.decided).getTime() - new Date(at.first).getTime())} from the first failed health check until the failure was confirmed`
 }
 
 /** A length of time of a report: milliseconds count here. */
