@@ -67,6 +67,13 @@ func TestResultOfAutomaticFailover(t *testing.T) {
 	}
 }
 
+func TestLogsOfFailedServersProveNothing(t *testing.T) {
+	v := policy.EvacuationReport{Kind: "failover", At: policy.EvacuationTimes{Decided: at(3), Closed: at(9)}, Residual: &policy.EvacuationResidual{Measured: true}}
+	if got := Conclude(&v).Traffic; got.Grade != "" || !strings.Contains(got.Text, "not measured") {
+		t.Errorf("the traffic is %q, want it not measured", got)
+	}
+}
+
 func TestLongHoldDoesNotShrinkTheRecovery(t *testing.T) {
 	r := successfulRun()
 	r.Steps[4].EndedAt = at(3600)

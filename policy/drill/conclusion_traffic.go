@@ -38,7 +38,12 @@ func lateTraffic(v *policy.EvacuationReport) Finding {
 	if r == nil {
 		return Finding{"", unmeasured + ": no access log covers that time."}
 	}
-	if gap := logGap(curve); gap != "" {
+
+	gap := logGap(curve)
+	if v.Kind == "failover" || v.Real {
+		gap = "a server that is down may log none"
+	}
+	if gap != "" {
 		return Finding{"", unmeasured + " in full: the access logs show no request, but " + gap + "."}
 	}
 	return Finding{policy.CheckOK, "The access logs show no request after cached answers expired."}

@@ -64,7 +64,7 @@ func courseOf(v *policy.EvacuationReport) *course {
 		if i < 0 {
 			i = len(list)
 		}
-		c.Stages = slices.Insert(list, i, stage{Name: "Recovery target", Time: v.RTO.String(), Kind: "target", Left: c.Target, Known: true})
+		c.Stages = slices.Insert(list, i, stage{Name: "Recovery target", Time: v.RTO.String(), Kind: "target", Width: c.Target, Known: true})
 	}
 	return c
 }
@@ -88,7 +88,11 @@ func stagesOf(v *policy.EvacuationReport) []stage {
 	if !hadOutage(v) || beforeOutage(v, v.At.Published) {
 		add("Answers changed", "failing", v.At.Published)
 	}
-	if !hadOutage(v) || beforeOutage(v, v.At.Closed) {
+
+	switch {
+	case v.Drill != "" && v.Reached > 0:
+		add("Cached answers expired (recovery)", "cached", v.At.Closed)
+	case !hadOutage(v) || beforeOutage(v, v.At.Closed):
 		add("Cached answers expired", "cached", v.At.Closed)
 	}
 
@@ -117,9 +121,9 @@ func originName(v *policy.EvacuationReport) string {
 
 // String draws the course with characters.
 func (c *course) String() string {
-	const width = 40
+	const width = 30
 	column := func(percent float64) int { return min(int(math.Round(percent*width/100)), width) }
-	fill := map[string]rune{"failing": '█', "cached": '▒', "out": '·'}
+	fill := map[string]rune{"failing": '█', "cached": '▒', "out": '·', "target": '-'}
 
 	var b strings.Builder
 	for _, s := range c.Stages {
@@ -136,7 +140,7 @@ func (c *course) String() string {
 		if s.Cut {
 			line[width] = '>'
 		}
-		b.WriteString(strings.TrimRight(fmt.Sprintf("%-22s %12s  %s", s.Name, s.Time, string(line)), " ") + "\n")
+		b.WriteString(strings.TrimRight(fmt.Sprintf("%-33s %12s  %s", s.Name, s.Time, string(line)), " ") + "\n")
 	}
 	return b.String()
 }

@@ -310,13 +310,13 @@ th{font-weight:600;white-space:nowrap}.wide th{white-space:normal}.ok{color:#176
 svg{width:100%;height:auto}svg text{font:12px system-ui,sans-serif;fill:#1a1d21}rect{fill:#2b6cb0}rect.failed{fill:#a4161a}rect.skipped{fill:#9aa2ab}rect.would{fill:#90b4dc}
 .lead{border-left:5px solid #76808c;padding:.1em 0 .1em 1em;margin:1.2em 0}.lead p{margin:.4em 0}.lead .result{font-size:1.25em;font-weight:600}
 .lead.is-ok{border-color:#009e73}.lead.is-warn{border-color:#d08700}.lead.is-fail{border-color:#d1490c}
-.course{margin:1.5em 0;print-color-adjust:exact;-webkit-print-color-adjust:exact}.course div{display:grid;grid-template-columns:13em 7.5em 1fr;column-gap:1em;line-height:2em}
+.course{margin:1.5em 0;print-color-adjust:exact;-webkit-print-color-adjust:exact}.course div{display:grid;grid-template-columns:20em 7em 1fr;column-gap:1em;line-height:2em}
 .course b{text-align:right;font-weight:inherit;white-space:nowrap}.course .cached{font-weight:600}.course .target,.course .out{color:#586574}
 .lane{position:relative;min-height:1em;border-left:1px solid #9aa2ab}.lane i{position:absolute;top:25%;height:50%;min-width:3px;border-radius:2px}
 .failing i{background:#10202e}.cached i{background:#0072b2}.out i{background:#c3cad2}.lane i.cut{background:linear-gradient(90deg,#c3cad2 70%,#fff)}
-.lane u{position:absolute;top:0;bottom:0;border-left:2px dashed #586574}
+.lane u{position:absolute;top:0;bottom:0;border-left:2px solid #586574}.target .lane i{top:50%;height:0;border-top:2px dotted #586574}
 summary{cursor:pointer;font-weight:600;margin:1.5em 0 .5em}.wide{overflow-x:auto}
-@media (max-width:40em){.course div{grid-template-columns:1fr auto}.lane{grid-column:1/-1;height:1.4em}th{white-space:normal}}
+@media (max-width:40em){.course div{grid-template-columns:1fr auto}.lane{grid-column:1/-1;height:1.4em}.start .lane{display:none}th{white-space:normal}}
 @media print{details::details-content{content-visibility:visible}.wide{overflow:visible}}
 </style></head><body>
 <h1>{{.V.Title}} <small>{{.V.ID}}</small></h1>

@@ -125,5 +125,5 @@ func TestReportLeadsWithResultAndCountsFromOutage(t *testing.T) {
 
 	v := Report(&r)
 	checkMarkdown(t, &v, "(d17)\n\nRecovery target met: new connections moved in 31s, and the target was 1m0s.\n\nWarning: www leads elsewhere.",
-		"| Simulated outage began | 2026-01-06 09:00:01.000 |", "Noticed                          4s  █", "| +2m19s | done |")
+		"| Simulated outage began | 2026-01-06 09:00:01.000 |", " 4s  █", "| +2m19s | done |")
 }

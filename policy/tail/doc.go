@@ -10,6 +10,8 @@
 // that period grows to as much as two minutes, so that a pause does not look like the end of the traffic. A client that
 // pauses for longer is missed. A low rate of requests counts only if the log's heartbeats cover the whole period.
 //
+// The curve and its milestones decide nothing. They keep their fine steps after a single interruption of steady traffic.
+//
 // If the log comes with a [Proof], the period must also end before a request that is known to have been sent and logged,
 // and all lines that have arrived since then count. So a log that lags makes the verdict later, and not wrong.
 //

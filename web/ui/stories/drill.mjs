@@ -63,7 +63,7 @@ export default {
     await s.step('its report has how long clients took, and can be saved', async () => {
       await page.getByRole('link', { name: 'View report' }).click()
       await s.sees(page.getByText(/^Recovery target met: /))
-      await s.sees(page.getByText('Cached answers expired', { exact: true }))
+      await s.sees(page.getByText('Cached answers expired (recovery)', { exact: true }))
       await s.look(page, 'report')
       for (const [button, type] of [['HTML', /\.html$/], ['Markdown', /\.md$/]]) {
         const [file] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: button, exact: true }).click()])

@@ -52,6 +52,7 @@ export function RunningNow({ drill }: { drill: Drill }) {
 }
 
 const windowState = { publishing: 'degraded', draining: 'drained', drained: 'up', incomplete: 'down' } as const
+const windowWord = { publishing: 'answers are changing', draining: 'answers are still cached', drained: 'cached answers expired', incomplete: 'incomplete' } as const
 
 /** How far each node is with what a control takes out of answers. */
 export function ControlWindow({ id }: { id: string }) {
@@ -64,15 +65,15 @@ export function ControlWindow({ id }: { id: string }) {
   return (
     <Stack gap={6}>
       <Group justify="space-between" gap="xs">
-        <Text size="sm"><b className="mono">{c.target}</b> <Text span size="xs" c="dimmed"><Go to="/controls/$id" params={{ id: c.id }} size="xs" className="underlined">{c.action}</Go></Text></Text>
-        <StatusBadge state={windowState[w.state]} word={w.state} />
+        <Text size="sm"><b className="mono">{c.target}</b> <Text span size="xs" c="dimmed"><Go to="/controls/$id" params={{ id: c.id }} size="xs" className="underlined">{c.action === 'force-down' ? 'simulated outage' : c.action}</Go></Text></Text>
+        <StatusBadge state={windowState[w.state]} word={windowWord[w.state]} />
       </Group>
       <ul className={css.checks}>
         {(nodes.listed as (Schemas['Publication'] & { maxTTL?: number; closesAt?: string; stopped?: string })[]).map((n) => (
           <li key={n.id}>
             <StateIcon state={!n.reachable ? 'down' : n.publishedAt ? 'up' : 'degraded'} size={10} />
             <span className="mono">{n.node}</span>
-            <span className="num">{n.stopped ? n.stopped : !n.reachable ? `unreachable${n.error ? `: ${n.error}` : ''}` : !n.publishedAt ? 'not applied yet' : <>applied{n.maxTTL ? `, TTL ${n.maxTTL} s` : ''}{n.closesAt && new Date(n.closesAt).getTime() > now ? `, ${clock(new Date(n.closesAt).getTime() - now)} left` : n.closesAt ? ', window closed' : ''}</>}</span>
+            <span className="num">{n.stopped ? n.stopped : !n.reachable ? `unreachable${n.error ? `: ${n.error}` : ''}` : !n.publishedAt ? 'not applied yet' : <>applied{n.maxTTL ? `, TTL ${n.maxTTL} s` : ''}{n.closesAt && new Date(n.closesAt).getTime() > now ? `, ${clock(new Date(n.closesAt).getTime() - now)} left` : n.closesAt ? ', cached answers expired' : ''}</>}</span>
           </li>
         ))}
       </ul>

@@ -25,6 +25,7 @@ test('an automatic failover is green only if it was measured, and nobody had an 
 
   const states = changes.map((change) => conclude({ ...failover, ...change }).result.state)
   expect(states).toEqual(['up', 'down', 'unknown', 'unknown'])
+  expect(conclude(failover).traffic?.state).toBe('unknown') // a server that is down logs nothing
 })
 
 test('the picture counts from the outage, and has the target in its place', () => {
@@ -35,7 +36,7 @@ test('the picture counts from the outage, and has the target in its place', () =
     'Noticed 2 s',
     'Answers changed not measured',
     'Recovery target 7 s',
-    'Cached answers expired 8.4 s',
+    'Cached answers expired (recovery) 8.4 s',
     'Restored 14 s',
   ])
   expect(target).toBe(50)

@@ -130,7 +130,7 @@ function lateTraffic(r: Report): Finding | undefined {
   if (figure) return wentOn(figure)
   if (!residual) return unmeasured(': no access log covers that time')
 
-  const gap = logGap(r)
+  const gap = r.drill && !r.real ? logGap(r) : 'a server that is down may log none'
   if (gap) return unmeasured(` in full: the access logs show no request, but ${gap}`)
   return { state: 'up', text: 'The access logs show no request after cached answers expired.' }
 }

@@ -29,7 +29,10 @@ function eventsOf(r: Report): Stage[] {
 
   // The recovery time is more exact than the difference of two times in milliseconds.
   const expired = event('Cached answers expired', 'cached', r.at.closed)
-  if (r.drill && r.achieved) expired.time = recoveryText(r.achieved, r.rto)
+  if (r.drill && r.achieved) {
+    expired.name += ' (recovery)'
+    expired.time = recoveryText(r.achieved, r.rto)
+  }
 
   const list: Stage[] = [{ name: originName(r), kind: 'start', time: '0 s', at: 0 }]
   if (r.at.first) list.push(event('Noticed', 'failing', r.at.decided))
@@ -62,11 +65,13 @@ export function stagesOf(r: Report): { stages: Stage[]; target?: number } {
   }
   if (!r.rto) return { stages }
 
+  const target = (100 * rto) / scale
   const later = stages.findIndex((s) => (s.at ?? 0) > rto)
   stages.splice(later < 0 ? stages.length : later, 0, {
     name: 'Recovery target',
     kind: 'target',
     time: recoveryText(r.rto),
+    bar: { left: 0, width: target, cut: false },
   })
-  return { stages, target: (100 * rto) / scale }
+  return { stages, target }
 }
