@@ -16,8 +16,38 @@ func TestHelpGroupsEveryCommand(t *testing.T) {
 		}
 	}
 
-	if help := run(t, "--help"); !regexp.MustCompile(`\nMove traffic:\n  drain .*\n  undrain .*\n  share `).MatchString(help) {
+	if help := run(t, "help", "--all"); !regexp.MustCompile(`\nMove traffic:\n  drain .*\n  undrain .*\n  share `).MatchString(help) {
 		t.Errorf("the commands are not in the order of their use:\n%s", help)
+	}
+}
+
+func TestFirstHelpFitsAScreen(t *testing.T) {
+	help := run(t, "--help")
+	if lines := strings.Count(help, "\n"); lines > 50 {
+		t.Errorf("the help has %d lines, want at most 50", lines)
+	}
+	if long := regexp.MustCompile(`.{81,}`).FindString(help); long != "" {
+		t.Errorf("this line is wider than 80 columns: %s", long)
+	}
+
+	for _, want := range []string{"  drain ", "  undrain ", "  drill ", "  failover ", "  capacity ", "meridian help --all"} {
+		if !strings.Contains(help, want) {
+			t.Errorf("the help lacks %q:\n%s", want, help)
+		}
+	}
+	for _, args := range [][]string{{}, {"help"}, {"-h"}} {
+		if got := run(t, args...); got != help {
+			t.Errorf("meridian %v prints another help:\n%s", args, got)
+		}
+	}
+}
+
+func TestEveryCommandIsListedAndCompleted(t *testing.T) {
+	all, completions := run(t, "help", "--all"), "\n"+run(t, "__complete", "")
+	for _, c := range rootCommand().Commands() {
+		if c.IsAvailableCommand() && (!strings.Contains(all, "\n  "+c.Name()+" ") || !strings.Contains(completions, "\n"+c.Name()+"\t")) {
+			t.Errorf("%s is missing from help --all or from the completions", c.Name())
+		}
 	}
 }
 

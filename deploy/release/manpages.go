@@ -10,7 +10,12 @@ import (
 
 // addManPages adds pages for a command and all its subcommands. They come from --help, so the two cannot disagree.
 func addManPages(files fileSet, binary string, command []string, summary string) error {
-	help, err := output(exec.Command(binary, slices.Concat(command, []string{"--help"})...))
+	args := slices.Concat(command, []string{"--help"})
+	if len(command) == 0 {
+		args = []string{"help", "--all"}
+	}
+
+	help, err := output(exec.Command(binary, args...))
 	if err != nil {
 		return err
 	}

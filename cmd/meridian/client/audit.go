@@ -48,7 +48,7 @@ node.`,
 				return err
 			}
 
-			page, r, err := cli.Decode[api.AuditPage](cli.ReadResponse(conn.ListAudit(cmd.Context(), params)))
+			page, r, err := searchAudit(cmd.Context(), conn, params)
 			if err != nil {
 				return err
 			}
@@ -79,6 +79,24 @@ node.`,
 	_ = c.RegisterFlagCompletionFunc("object", completeObject(g)) // fails only for an unknown flag
 	c.AddCommand(auditExportCommand(g), auditVerifyCommand(g), auditNodeCommand(g))
 	return c
+}
+
+// searchAudit returns a page of the audit log. An object that lacks its kind and matches no entry is looked up by name.
+func searchAudit(ctx context.Context, conn *cli.Connection, params *api.ListAuditParams) (api.AuditPage, *cli.Response, error) {
+	page, r, err := cli.Decode[api.AuditPage](cli.ReadResponse(conn.ListAudit(ctx, params)))
+	if err != nil || len(page.Items) > 0 || params.Object == "" || strings.Contains(params.Object, "/") {
+		return page, r, err
+	}
+
+	cfg, err := conn.Config(ctx)
+	if err != nil {
+		return page, r, err
+	}
+
+	if params.Object, err = cli.OnlyNamed(params.Object, objectIDs(ctx, conn, &cfg)); params.Object == "" {
+		return page, r, err
+	}
+	return cli.Decode[api.AuditPage](cli.ReadResponse(conn.ListAudit(ctx, params)))
 }
 
 // auditFilter holds the flags that select audit entries.

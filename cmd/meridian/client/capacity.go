@@ -38,10 +38,18 @@ where, how much farther they travel, and the load of each survivor against its c
 Clients are weighted by your request counts, else by DNS queries, else by population.
 Exits with 2 if any result is overloaded, stranded or unknown.`,
 		Example: `  meridian capacity
-  meridian capacity region/us-east --at peak
-  meridian capacity --assume drain:region/eu-central
+  meridian capacity us-east --at peak
+  meridian capacity --assume drain:eu-central
   meridian capacity --draft new-region.yaml`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			resolve := func(text string) (string, error) { return g.ResolveTarget(cmd.Context(), text, nil) }
+			if err := cli.ResolveEach(args, resolve); err != nil {
+				return err
+			}
+			if err := g.ResolveClauses(cmd.Context(), params.Assume, cli.Assumptions); err != nil {
+				return err
+			}
+
 			if len(args) > 0 { // an empty list would be sent as one empty target
 				params.Lose = args
 			}

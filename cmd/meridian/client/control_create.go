@@ -59,14 +59,22 @@ func (f *controlFlags) addRampFlags(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.backWhen, "back-when", nil, "roll back and lift it when this condition is true (repeatable)")
 }
 
+// checkReason returns an error unless a reason is given.
+func (f *controlFlags) checkReason() error {
+	if strings.TrimSpace(f.body.Reason) == "" {
+		return fmt.Errorf("a %s needs a reason: add --reason TEXT for the next person on call", f.body.Action)
+	}
+	return nil
+}
+
 // run validates the flags and creates the control on target.
 func (f *controlFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, target string) error {
-	body := f.body
-	if strings.TrimSpace(body.Reason) == "" {
-		return fmt.Errorf("a %s needs a reason: add --reason TEXT for the next person on call", body.Action)
+	if err := f.checkReason(); err != nil {
+		return err
 	}
 
 	var err error
+	body := f.body
 	body.StartsIn, err = f.startsIn(time.Now())
 	if err == nil && f.duration != "" {
 		body.ExpiresIn, err = parsePositiveDuration("for", f.duration)
@@ -89,7 +97,13 @@ func (f *controlFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, target string
 		err = errors.New("--wait cannot be used with --in, --at, --over, --steps or --break-glass; to wait for a scheduled or gradual drain, run meridian drain ID --wait")
 	}
 	if err == nil {
-		body.Target, err = resolveTarget(cmd.Context(), g, target)
+		body.Target, err = g.ResolveTarget(cmd.Context(), target, nil)
+	}
+	if err == nil && body.Ramp != nil {
+		err = g.ResolveClauses(cmd.Context(), body.Ramp.PauseWhen, cli.Conditions)
+	}
+	if err == nil && body.Ramp != nil {
+		err = g.ResolveClauses(cmd.Context(), body.Ramp.BackWhen, cli.Conditions)
 	}
 	if err != nil {
 		return err
@@ -99,16 +113,6 @@ func (f *controlFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, target string
 		body.UntilBelow, body.Floor = wait.percentage, wait.floor
 	}
 	return f.create(cmd, g, body, wait)
-}
-
-// addressTarget returns the target for an IP address, with or without "address/". Of a server's addresses joined by "+",
-// as server list shows them, it takes the first. It returns any other text as it is.
-func addressTarget(text string) string {
-	first, _, _ := strings.Cut(text, "+")
-	if target := policy.CanonicalTarget(first); strings.HasPrefix(target, "address/") {
-		return target
-	}
-	return text
 }
 
 // waitPlan returns what the flags say to wait for, or nil.

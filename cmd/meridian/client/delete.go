@@ -2,6 +2,7 @@ package client
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -35,8 +36,9 @@ func deleteCommand(g *cli.GlobalFlags) *cobra.Command {
 		Short: "Delete configuration objects",
 		Long: `Delete configuration objects as one atomic change. The command shows which answers would
 change and asks you to confirm. If other objects still use one, it names them and fails.
-Identify a place by its network or AS number, and one endpoint as endpoint/POOL/NAME.
-Deleting a pool that holds the endpoints of other owners needs --force.
+Identify a place by its network or AS number, and a server in one pool as endpoint/POOL/NAME.
+A name alone will do if only one object has it.
+Deleting a pool that holds the servers of other owners needs --force.
 To delete a service with its pools and monitor, use meridian service delete.
 
 ` + strings.Join(wrapText("KIND is one of "+strings.Join(kinds, ", "), 90), "\n") + `.
@@ -50,7 +52,7 @@ use meridian zone delete, and for records meridian zone unset.`,
   meridian delete service/www.example.com --keep-records
   meridian delete drill-plan/weekly --reason "replaced by monthly"
   meridian delete place/198.51.100.0/24 --yes`,
-		Args: cobra.MinimumNArgs(1), ValidArgsFunction: completeDelete(g, kinds),
+		Args: cobra.MatchAll(cobra.MinimumNArgs(1), kindWithSlash), ValidArgsFunction: completeDelete(g, kinds),
 		RunE: func(cmd *cobra.Command, args []string) error { return deleteObjects(cmd, g, args, o, dryRun, yes) },
 	}
 
@@ -80,6 +82,10 @@ func deleteObjects(cmd *cobra.Command, g *cli.GlobalFlags, objects []string, o *
 		return err
 	}
 
+	resolve := func(text string) (string, error) { return objectToDelete(cmd.Context(), conn, &cfg, text) }
+	if err := cli.ResolveEach(objects, resolve); err != nil {
+		return err
+	}
 	if err := checkLastEndpoints(&cfg, objects); err != nil {
 		return err
 	}
@@ -125,6 +131,39 @@ func deleteObjects(cmd *cobra.Command, g *cli.GlobalFlags, objects []string, o *
 		return deleteByName(cmd, g, conn, deletionBatch(objects, o), nil, dryRun, yes)
 	}
 	return explainStillInUse(err, text)
+}
+
+// objectIDs returns the IDs of the zones, and of the objects and endpoints in a configuration.
+func objectIDs(ctx context.Context, conn *cli.Connection, cfg *policy.Config) []string {
+	ids := slices.DeleteFunc(cfg.Targets(), func(id string) bool { return !policy.IsEndpointID(id) })
+	for _, kind := range policy.ObjectKinds {
+		for name := range kind.In(cfg) {
+			ids = append(ids, kind.ID+"/"+name)
+		}
+	}
+	return append(ids, listedIDs(ctx, conn, "zone")...)
+}
+
+// objectToDelete returns the ID of the only object with a name. It returns text that has a slash, or names nothing, as
+// it is.
+func objectToDelete(ctx context.Context, conn *cli.Connection, cfg *policy.Config, text string) (string, error) {
+	if strings.Contains(text, "/") {
+		return text, nil
+	}
+
+	id, err := cli.OnlyNamed(text, objectIDs(ctx, conn, cfg))
+	if (id == "" && conn.HostnameTarget(ctx, text) != "") || cli.AddressTarget(text) != text {
+		return "", fmt.Errorf("to remove a server, run meridian server remove %s", cli.ShellQuote(text))
+	}
+	return cmp.Or(id, text), err
+}
+
+// kindWithSlash refuses a kind that is an argument of its own, as in delete pool web, where it might be taken for a name.
+func kindWithSlash(_ *cobra.Command, args []string) error {
+	if _, words := findSubject(args); words > 0 {
+		return fmt.Errorf("%q is a kind, not an object; write KIND/NAME, as in pool/web", args[0])
+	}
+	return nil
 }
 
 // explainStillInUse rewrites an API error to name the objects that still refer to a deleted one. The original error

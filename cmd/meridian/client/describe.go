@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -37,9 +38,11 @@ for a lower TTL, "switching" has asked for a promotion, and "waiting for a prima
 for you or the database to promote another server.
 
 OBJECT is control/ID or one of
-  ` + describableForms + `.`,
-		Example: `  meridian describe pool/web-us-east
-  meridian describe endpoint/web-us-east/a
+  ` + describableForms + `,
+or a server's address. A name alone, such as us-east, will do if only one object has it.`,
+		Example: `  meridian describe us-east
+  meridian describe 192.0.2.10
+  meridian describe pool/web-us-east
   meridian describe service/www.example.com -o json
   meridian describe control/c17
   meridian describe region/us-east -w`,
@@ -50,11 +53,16 @@ OBJECT is control/ID or one of
 				if err != nil {
 					return err
 				}
-				if id, ok := strings.CutPrefix(args[0], "control/"); ok {
+
+				object, err := resolveObject(cmd.Context(), g, conn, args[0])
+				if err != nil {
+					return err
+				}
+				if id, ok := strings.CutPrefix(object, "control/"); ok {
 					return describeControl(cmd, g, conn, id)
 				}
 
-				d, err := describeObject(cmd.Context(), conn, args[0])
+				d, err := describeObject(cmd.Context(), conn, object)
 				if err != nil {
 					return err
 				}
@@ -68,6 +76,46 @@ OBJECT is control/ID or one of
 
 	w = cli.AddWatchFlag(c)
 	return c
+}
+
+// describableKinds lists the kinds of object that describe accepts.
+var describableKinds = cli.Kinds{"region", "pool", "endpoint", "service", "zone", "monitor", "control", "address"}
+
+// resolveObject returns the ID of the object that text names, with or without its kind. A server that is in only one pool
+// is given as its endpoint.
+func resolveObject(ctx context.Context, g *cli.GlobalFlags, conn *cli.Connection, text string) (string, error) {
+	kind, _, hasKind := strings.Cut(text, "/")
+	if hasKind && kind != "address" && slices.Contains(describableKinds, kind) {
+		return text, nil
+	}
+
+	var more []string
+	for _, kind := range []string{"zone", "monitor", "control"} {
+		more = append(more, listedIDs(ctx, conn, kind)...)
+	}
+
+	object, err := g.ResolveTarget(ctx, text, describableKinds, more...)
+	if err != nil && hasKind && !errors.Is(err, cli.ErrAmbiguous) {
+		return text, nil // describeObject lists the forms
+	}
+	if err != nil || !strings.HasPrefix(object, "address/") {
+		return object, err
+	}
+
+	endpoints, err := conn.EndpointsAt(ctx, object)
+	if len(endpoints) == 1 {
+		return endpoints[0], nil
+	}
+	return object, err
+}
+
+// listedIDs returns KIND/NAME for each object of a kind that get lists.
+func listedIDs(ctx context.Context, conn *cli.Connection, kind string) (ids []string) {
+	for _, entry := range kindNames(kind)(ctx, conn) {
+		name, _, _ := strings.Cut(entry, "\t")
+		ids = append(ids, kind+"/"+name)
+	}
+	return ids
 }
 
 // objectDescription is the output of describe for one object.
@@ -119,6 +167,9 @@ func describeObject(ctx context.Context, conn *cli.Connection, object string) (*
 	case "endpoint":
 		d.singleEndpoint = true
 		err = d.loadEndpoint(ctx, conn, name)
+		covered, _ = cli.CoverageOf(&cfg, object)
+	case "address":
+		d.Spec, err = json.Marshal(map[string]string{"address": name})
 		covered, _ = cli.CoverageOf(&cfg, object)
 	case "service":
 		err = d.loadSpec(conn.GetService(ctx, name))
@@ -257,7 +308,7 @@ func (d *objectDescription) setReferences(cfg *policy.Config, kind string, cover
 	case "service":
 		d.Uses = append(d.Uses, pools...)
 		return
-	case "region", "monitor", "endpoint":
+	case "region", "monitor", "endpoint", "address":
 		d.UsedBy = append(d.UsedBy, pools...)
 	case "pool":
 		d.Uses = append(d.Uses, poolDependencies(cfg, d.Object)...)

@@ -20,7 +20,10 @@ import (
 // print writes the description as text, section by section.
 func (d *objectDescription) print(cmd *cobra.Command) error {
 	w := cmd.OutOrStdout()
-	fmt.Fprintf(w, "%s, revision %d", d.Object, d.Revision)
+	fmt.Fprint(w, d.Object)
+	if d.Revision != 0 { // a server in several pools has none
+		fmt.Fprintf(w, ", revision %d", d.Revision)
+	}
 	if owner := ownerIn(d.Spec); owner != "" {
 		fmt.Fprintf(w, ", managed by %s", owner)
 	}

@@ -326,6 +326,9 @@ Endpoints that the draft adds are not probed until it is published.`,
 			if end {
 				return conn.EndCanary(cmd.Context(), id, nil)
 			}
+			if err := g.ResolveClauses(cmd.Context(), body.AbortWhen, cli.Conditions); err != nil {
+				return nil, err
+			}
 			return conn.StartCanary(cmd.Context(), id, nil, body)
 		},
 		func(cmd *cobra.Command, id string, w api.WriteResult) {

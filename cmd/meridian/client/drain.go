@@ -67,7 +67,7 @@ applies until the last step, even during a pause.`,
   meridian drain provider/aws --in 2h --for 1h --reason "rehearsal"
   meridian drain region/us-east --over 10m --pause-when 'load:region/eu-central>90' --reason "moving out"
   meridian drain c17 --require-safe --timeout 1h`,
-		Args: cli.ExactlyOneArg("TARGET", targetForms), ValidArgsFunction: cli.CompleteArgs(g, cli.TargetNames),
+		Args: cobra.MatchAll(cli.ExactlyOneArg("TARGET", targetForms), f.reasonOrID), ValidArgsFunction: cli.CompleteArgs(g, cli.TargetNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.namesDrain(cmd.Context(), g, args[0]) {
 				return f.awaitExisting(cmd, g, args[0])

@@ -18,6 +18,15 @@ var controlID = regexp.MustCompile(`^c\d+(-\d+)?$`)
 // creationFlags are the flags of meridian drain that describe a new drain.
 var creationFlags = []string{"for", "in", "at", "over", "steps", "every", "pause-when", "back-when", "give-way", "break-glass", "override", "dry-run"}
 
+// reasonOrID refuses an argument that is not the ID of a drain, unless a reason is given. Such a command line, as in
+// meridian drain list, is left to be guessed at.
+func (f *controlFlags) reasonOrID(_ *cobra.Command, args []string) error {
+	if controlID.MatchString(args[0]) {
+		return nil
+	}
+	return f.checkReason()
+}
+
 // namesDrain reports whether the argument of meridian drain is the ID of a drain. With a reason, a target of that name
 // comes first.
 func (f *controlFlags) namesDrain(ctx context.Context, g *cli.GlobalFlags, text string) bool {
@@ -28,7 +37,7 @@ func (f *controlFlags) namesDrain(ctx context.Context, g *cli.GlobalFlags, text 
 		return true
 	}
 
-	_, err := resolveTarget(ctx, g, text)
+	_, err := g.ResolveTarget(ctx, text, nil)
 	return err != nil && (f.wait || f.requireSafe || f.untilBelow != "")
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -44,7 +45,7 @@ example and subfields. This works offline. If a DNS name looks like a field, add
 trailing dot (pool.), a record type, --client, --assume or --draft.`,
 		Example: `  meridian explain www.example.com A --client 91.10.0.1
   meridian explain www.example.com AAAA --client 2001:db8::/48
-  meridian explain www.example.com --client 91.10.0.1 --assume down:region/eu-central
+  meridian explain www.example.com --client 91.10.0.1 --assume down:eu-central
   meridian explain www.example.com --client country/DE --draft new.yaml
   meridian explain www.example.com --source 10.0.0.53
   meridian explain pool.endpoints.weight`,
@@ -84,6 +85,11 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
 func explainAnswer(cmd *cobra.Command, g *cli.GlobalFlags, args []string, from, source, draft string, assume []string) error {
 	conn, err := g.Connect()
 	if err != nil {
+		return err
+	}
+
+	assume = slices.Clone(assume) // a watch resolves the names anew
+	if err := g.ResolveClauses(cmd.Context(), assume, cli.Assumptions); err != nil {
 		return err
 	}
 

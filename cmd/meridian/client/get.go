@@ -98,6 +98,11 @@ goes down, it reports that once and tries the next address or waits.`,
 			if len(args) < 1 || (len(args) > 2 && (len(args) > 3 || args[0] != "records")) {
 				return fmt.Errorf("get takes a kind and an optional name; the kinds are %s", strings.Join(names, ", "))
 			}
+
+			kind := splitObjectID(args)[0]
+			if _, ok := findKind(kind); !ok && !slices.Contains(names, kind) {
+				return unknownKind(args, names)
+			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -153,6 +158,12 @@ func runGet(cmd *cobra.Command, g *cli.GlobalFlags, args, names []string, record
 	}
 
 	k, ok := findKind(args[0])
+	if k.name == "health" && len(args) == 2 && !strings.ContainsAny(args[1], "/.:") {
+		if args, err = narrowHealth(cmd.Context(), g, args[1], &health); err != nil {
+			return err
+		}
+	}
+
 	if health != (api.ListHealthParams{}) {
 		if k.name != "health" || len(args) > 1 {
 			return fmt.Errorf("--state, --pool, --region and --search only work with get health and no endpoint name; they filter the list of all endpoints, as in meridian get health --pool NAME")
@@ -163,13 +174,32 @@ func runGet(cmd *cobra.Command, g *cli.GlobalFlags, args, names []string, record
 		}
 	}
 
-	if k.name == "health" && len(args) == 2 && looksLikeHost(args[1]) {
+	if k.name == "health" && len(args) == 2 && cli.LooksLikeHost(args[1]) {
 		return getServerHealth(cmd, g, conn, args[1])
 	}
 	if ok {
 		return k.fetchAndPrint(cmd, g, conn, args[1:])
 	}
-	return fmt.Errorf("cannot get %q; the kinds are %s", strings.Join(args, " "), strings.Join(names, ", "))
+	return unknownKind(args, names)
+}
+
+// unknownKind returns the error for arguments that name none of the kinds.
+func unknownKind(args, kinds []string) error {
+	return fmt.Errorf("cannot get %q; the kinds are %s\nTo see one object by its name, run meridian describe NAME", strings.Join(args, " "), strings.Join(kinds, ", "))
+}
+
+// narrowHealth returns the arguments of get health for a name alone. A pool or a region goes into the filter instead.
+func narrowHealth(ctx context.Context, g *cli.GlobalFlags, text string, filter *api.ListHealthParams) ([]string, error) {
+	target, err := g.ResolveTarget(ctx, text, cli.Kinds{"endpoint", "pool", "region"})
+	switch kind, name, _ := strings.Cut(target, "/"); {
+	case kind == "pool" && filter.Pool == "":
+		filter.Pool = name
+	case kind == "region" && filter.Region == "":
+		filter.Region = name
+	default:
+		return []string{"health", name}, err
+	}
+	return []string{"health"}, nil
 }
 
 // findKind finds a resource kind by its plural or singular name.

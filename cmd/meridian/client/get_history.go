@@ -18,24 +18,27 @@ import (
 func getHealthHistory(
 	cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, args []string, period time.Duration,
 ) error {
-	if k, _ := findKind(args[0]); k.name != "health" || len(args) != 2 || !strings.ContainsAny(args[1], "./") {
+	if k, _ := findKind(args[0]); k.name != "health" || len(args) != 2 {
 		return fmt.Errorf("--history needs one endpoint or service: meridian get health POOL/ENDPOINT --history %v", period)
 	}
 	if period < 0 {
 		return fmt.Errorf("--history %v is not a positive duration, such as 24h", period)
 	}
 
-	if _, err := netip.ParseAddr(args[1]); err == nil {
-		return fmt.Errorf("history is kept for each pool of a server; give a name from meridian get health --search %s", args[1])
-	}
-	if name := strings.TrimPrefix(args[1], "service/"); !strings.Contains(name, "/") && strings.Contains(name, ".") {
+	_, notAddress := netip.ParseAddr(args[1])
+	if name := strings.TrimPrefix(args[1], "service/"); notAddress != nil && cli.LooksLikeHost(name) {
 		return showAvailability(cmd, g, name, api.GetAvailabilityParams{Over: period.String()})
 	}
 	if period == time.Duration(policy.HistorySpan) {
 		period -= time.Minute // the start must still be in range when the node reads it
 	}
 
-	h, r, err := cli.Decode[api.EndpointHistory](cli.ReadResponse(conn.GetHealthHistory(cmd.Context(), args[1], &api.GetHealthHistoryParams{From: time.Now().Add(-period).UTC().Truncate(time.Second)})))
+	endpoint, err := g.ResolveEndpoint(cmd.Context(), args[1])
+	if err != nil {
+		return err
+	}
+
+	h, r, err := cli.Decode[api.EndpointHistory](cli.ReadResponse(conn.GetHealthHistory(cmd.Context(), endpoint, &api.GetHealthHistoryParams{From: time.Now().Add(-period).UTC().Truncate(time.Second)})))
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,9 @@
 package client
 
 import (
+	"fmt"
+	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -40,6 +43,73 @@ var rootGroups = []cli.HelpGroup{
 	{Title: "Run the cluster", Names: "cluster backup schedule-backups restore recover debug serve"},
 	{Title: "Access", Names: "login logout token user oidc secret context"},
 	{Title: "Send data in", Names: "sidecar observe load latency signal source externaldns"},
+}
+
+// firstCommands are the commands of a user's first month. meridian --help lists only these.
+const firstCommands = "demo init join service server notify status get describe explain incidents " +
+	"drain undrain failover drill capacity plan apply history undo cluster backup"
+
+const firstHelpHead = `Meridian answers DNS queries with the nearest healthy region. To try it, run
+meridian demo. To set it up, run init and join, then service create.
+
+Usage:
+  meridian COMMAND [flags]
+`
+
+const firstHelpFoot = `
+More:
+  meridian help --all       List all commands, and the flags that they share
+  meridian COMMAND --help   Show a command's flags and examples
+  meridian help scripting   Addresses, tokens, output and exit codes
+
+Every node serves the manual at /docs, such as ` + cli.DefaultAddr + `/docs.
+`
+
+// shortenHelp makes the root's help list only the first commands, unless help is given --all. The others are not hidden,
+// so they are still completed, suggested and in the manual.
+func shortenHelp(root *cobra.Command) {
+	help, _, _ := root.Find([]string{"help"})
+	if help.Flags().Lookup("all") != nil {
+		return
+	}
+
+	all := help.Flags().BoolP("all", "a", false, "list all commands")
+	fullHelp, fullUsage := root.HelpFunc(), root.UsageFunc()
+	root.SetHelpFunc(func(c *cobra.Command, args []string) {
+		if c != root || *all {
+			fullHelp(c, args)
+			return
+		}
+		printFirstHelp(c.OutOrStdout(), root)
+	})
+
+	root.SetUsageFunc(func(c *cobra.Command) error { // shown after an unknown help topic
+		if c != root || *all {
+			return fullUsage(c)
+		}
+		printFirstHelp(c.OutOrStderr(), root)
+		return nil
+	})
+}
+
+// printFirstHelp prints the help that fits a screen.
+func printFirstHelp(w io.Writer, root *cobra.Command) {
+	fmt.Fprint(w, firstHelpHead)
+
+	first, group := strings.Fields(firstCommands), ""
+	for _, c := range root.Commands() {
+		if !slices.Contains(first, c.Name()) {
+			continue
+		}
+
+		if c.GroupID != group {
+			group = c.GroupID
+			fmt.Fprintf(w, "\n%s:\n", group)
+		}
+		fmt.Fprintf(w, "  %-9s  %s\n", c.Name(), c.Short)
+	}
+
+	fmt.Fprint(w, firstHelpFoot)
 }
 
 func scriptingTopic() *cobra.Command {

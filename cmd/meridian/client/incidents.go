@@ -41,7 +41,7 @@ With an ID, print its timeline, who moved where, and the servers that failed. Wi
 		Example: `  meridian incidents
   meridian incidents www.example.com --since 2d --country BR
   meridian incidents i20260102-030405`,
-		Args:              cobra.MaximumNArgs(1),
+		Args:              cobra.MatchAll(cobra.MaximumNArgs(1), noVerb),
 		ValidArgsFunction: cli.CompleteArgs(g, kindNames("services")),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			switch name := strings.Join(args, ""); {

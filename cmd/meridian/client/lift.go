@@ -106,7 +106,7 @@ func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word stri
 		found = preferCurrentNames(found, target)
 
 		if len(found) == 0 {
-			target = cmp.Or(target, hostnameTarget(cmd.Context(), conn, args[0]))
+			target = cmp.Or(target, conn.HostnameTarget(cmd.Context(), args[0]))
 			if drains := otherDrains(cmd, conn, target, list.Items); drains != nil {
 				return fmt.Errorf("nothing was lifted, because %s is not drained by its address, but %s", args[0], strings.Join(drains, "\nand "))
 			}
@@ -197,7 +197,7 @@ func preferCurrentNames(found []api.Control, target string) []api.Control {
 // controlTarget returns the target that text names, in full or by its name alone, among the controls that have an
 // action, or among all if action is "". It returns "" for a control's ID.
 func controlTarget(text, action string, controls []api.Control) (string, error) {
-	text = addressTarget(text)
+	text = cli.AddressTarget(text)
 	if _, err := policy.ParseTarget(text); err == nil {
 		return text, nil
 	}
@@ -213,10 +213,10 @@ func controlTarget(text, action string, controls []api.Control) (string, error) 
 		}
 	}
 
-	if target, err := onlyTargetNamed(text, sortedDistinct(targets)); target != "" || err != nil {
+	if target, err := cli.OnlyNamed(text, sortedDistinct(targets)); target != "" || err != nil {
 		return target, err
 	}
-	return onlyTargetNamed(text, sortedDistinct(former))
+	return cli.OnlyNamed(text, sortedDistinct(former))
 }
 
 // durationUntil formats the time until at as a flag value, in whole seconds and at least 1s.

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -40,7 +39,7 @@ Exits with 2 if the probe fails.`,
 				return err
 			}
 
-			endpoint, err := endpointToProbe(cmd.Context(), conn, args[0])
+			endpoint, err := g.ResolveEndpoint(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -71,30 +70,6 @@ Exits with 2 if the probe fails.`,
 	_ = c.RegisterFlagCompletionFunc("vantage", completeEach(g, cli.MemberNames)) // fails only for an unknown flag
 	_ = c.RegisterFlagCompletionFunc("monitor", completeEach(g, kindNames("monitors")))
 	return c
-}
-
-// endpointToProbe returns the endpoint that an argument names. An address or a hostname must belong to only one.
-func endpointToProbe(ctx context.Context, conn *cli.Connection, text string) (string, error) {
-	if !looksLikeHost(text) {
-		return text, nil
-	}
-
-	servers, err := serversAt(ctx, conn, text)
-	if err != nil {
-		return "", err
-	}
-
-	var endpoints []string
-	for _, server := range servers.Items {
-		for _, id := range server.Endpoints {
-			endpoints = append(endpoints, policy.EndpointPath(id))
-		}
-	}
-
-	if len(endpoints) != 1 {
-		return "", fmt.Errorf("%q is in several pools, which may check it differently; write one of %s", text, cli.ShortList(endpoints))
-	}
-	return endpoints[0], nil
 }
 
 // printProbe prints a probe's result, with one timeline bar for each phase.

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -27,12 +28,17 @@ The data comes from access logs that you send with meridian sidecar or PUT /api/
 
 Give a control's ID, or a TARGET with --since. TARGET is one of
 ` + targetFormsHelp + `.`,
-		Example:           "  meridian residual c17\n  meridian residual region/us-east --since 2h",
+		Example:           "  meridian residual c17\n  meridian residual us-east --since 2h",
 		Args:              cli.ExactlyOneArg("ID or TARGET", "a drain or other override from meridian get drains"),
 		ValidArgsFunction: cli.CompleteArgs(g, controlNames("")),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			target, err := residualTarget(cmd.Context(), g, args[0], since != "")
+			if err != nil {
+				return err
+			}
+
 			params := api.GetResidualParams{Control: args[0]}
-			if strings.Contains(args[0], "/") {
+			if target != "" {
 				var ago units.Duration
 				at, ok := typed.Time(since)
 				if !ok {
@@ -41,7 +47,7 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 					}
 					at = time.Now().Add(-time.Duration(ago))
 				}
-				params = api.GetResidualParams{Target: args[0], Since: at.UTC()}
+				params = api.GetResidualParams{Target: target, Since: at.UTC()}
 			} else if since != "" {
 				return errors.New("--since only works with a target, such as region/us-east; when you give the ID of a drain or other traffic override, such as c17, leave out --since")
 			}
@@ -66,6 +72,21 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 
 	c.Flags().StringVar(&since, "since", "", "with a target: start this long ago (2h) or at this time (2026-01-02T03:04:05Z)")
 	return c
+}
+
+// residualTarget returns the target that the argument of meridian residual names, or "" if it is taken for an ID.
+func residualTarget(ctx context.Context, g *cli.GlobalFlags, text string, hasSince bool) (string, error) {
+	isID := controlID.MatchString(text)
+	if isID && !hasSince {
+		return "", nil
+	}
+
+	target, err := g.ResolveTarget(ctx, text, nil)
+	mayBeID := isID || (!hasSince && !strings.Contains(text, "/"))
+	if mayBeID && !errors.Is(err, cli.ErrAmbiguous) {
+		return target, nil
+	}
+	return target, err
 }
 
 func printResidualClients(w io.Writer, list api.ResidualList) {

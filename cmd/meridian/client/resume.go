@@ -19,7 +19,7 @@ func resumeCommand(g *cli.GlobalFlags) *cobra.Command {
 	var reason string
 	var dryRun *cli.DryRunner
 	c := &cobra.Command{
-		Use:   "resume POOL/ENDPOINT --reason TEXT",
+		Use:   "resume POOL/ENDPOINT|ADDRESS --reason TEXT",
 		Short: "Return a server to service after a manual hold",
 		Long: `A monitor with resume: manual keeps a failed endpoint down until you resume it. The
 endpoint then returns to service once the vantages agree it is up. The next failure holds
@@ -40,11 +40,16 @@ Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 				return err
 			}
 
+			endpoint, err := g.ResolveEndpoint(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+
 			call := func() (*http.Response, error) {
-				return conn.ResumeEndpoint(cmd.Context(), args[0], nil, api.ResumeRequest{Reason: reason})
+				return conn.ResumeEndpoint(cmd.Context(), endpoint, nil, api.ResumeRequest{Reason: reason})
 			}
 			if dryRun.Enabled {
-				h, _, err := cli.Decode[api.EndpointHealth](cli.ReadResponse(conn.GetHealth(cmd.Context(), args[0])))
+				h, _, err := cli.Decode[api.EndpointHealth](cli.ReadResponse(conn.GetHealth(cmd.Context(), endpoint)))
 				if err != nil {
 					return err
 				}
@@ -52,7 +57,7 @@ Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 				return err
 			}
 
-			name := policy.EndpointPath(args[0])
+			name := policy.EndpointPath(endpoint)
 			done := fmt.Sprintf("Resumed %s. It returns to service once the vantages agree it is up. Reason: %s", name, reason)
 			return cli.SendWrite(cmd, g, call, done, func(out io.Writer) {
 				fmt.Fprintf(out, "Follow it: meridian get health %s -w\n", cli.ShellQuote(name))

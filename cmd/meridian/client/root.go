@@ -24,7 +24,6 @@ const writesLogs = "writes-logs"
 
 // Run executes one command line of root and returns its exit code.
 func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, out, errs io.Writer) int {
-	root.SetArgs(cli.JoinWatchArgs(args))
 	root.SetIn(in)
 	if cmd, _, err := root.Find(args); err != nil || cmd.Annotations[writesLogs] == "" {
 		out, errs = cli.EscapedWriter(out), cli.EscapedWriter(errs)
@@ -33,7 +32,11 @@ func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, 
 	root.SetOut(out)
 	root.SetErr(errs)
 	completeHelpTopics(root)
-	err := root.ExecuteContext(ctx)
+	shortenHelp(root)
+	err := executeOrGuess(root, cli.JoinWatchArgs(args), func(args []string) error {
+		root.SetArgs(args)
+		return root.ExecuteContext(ctx)
+	})
 	if err == nil {
 		return cli.ExitOK
 	}
@@ -54,7 +57,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		Short: "A self-hosted global traffic manager",
 		Long:  rootHelp,
 		Example: `  meridian status                                        # are users all right?
-  meridian drain region/us-east --reason "maintenance" --for 2h
+  meridian drain us-east --reason "maintenance" --for 2h
   meridian explain pool.endpoints.weight                 # what a field means`,
 		SilenceUsage: true, SilenceErrors: true,
 	}

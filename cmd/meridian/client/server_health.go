@@ -1,7 +1,6 @@
 package client
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -17,24 +16,10 @@ import (
 // maxHealthPools limits the pools for which the probes of a server are printed.
 const maxHealthPools = 5
 
-// looksLikeHost reports whether an argument is an address or a hostname, and not POOL/ENDPOINT.
-func looksLikeHost(text string) bool {
-	return !strings.Contains(text, "/") && strings.ContainsAny(text, ".:")
-}
-
-// serversAt returns the servers with an address or a hostname. It fails if there is none.
-func serversAt(ctx context.Context, conn *cli.Connection, address string) (api.ServerList, error) {
-	servers, _, err := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, &api.ListServersParams{Address: address})))
-	if err == nil && len(servers.Items) == 0 {
-		err = fmt.Errorf("no server has the address %q; meridian server list shows them all", address)
-	}
-	return servers, err
-}
-
 // getServerHealth prints the server with an address, and its probes in each pool. Programs get its endpoints' health.
 func getServerHealth(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, address string) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	servers, err := serversAt(ctx, conn, address)
+	servers, err := conn.ServersAt(ctx, address)
 	if err != nil {
 		return err
 	}

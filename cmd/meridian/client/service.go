@@ -25,7 +25,7 @@ const (
 func serviceCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "service",
-		Short: "Create, list, update and delete names that fail over between servers",
+		Short: "Create, list, update and delete the names that fail over",
 		Long: `A service is a DNS name that Meridian answers with your healthy servers.
 
 To add, replace or remove its servers, use meridian server. To see all its settings, use

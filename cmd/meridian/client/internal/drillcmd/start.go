@@ -72,12 +72,18 @@ func drillPreflightCommand(g *cli.GlobalFlags) *cobra.Command {
 		},
 	}
 
-	addOutageFlags(c, &start)
+	addOutageFlags(c, g, &start)
 	return c
 }
 
 // addOutageFlags adds the flags that take the place of a stored plan.
-func addOutageFlags(c *cobra.Command, start *drillOptions) {
+func addOutageFlags(c *cobra.Command, g *cli.GlobalFlags, start *drillOptions) {
+	c.PreRunE = func(cmd *cobra.Command, _ []string) error {
+		return cli.ResolveEach(start.outage, func(text string) (string, error) {
+			return g.ResolveTarget(cmd.Context(), text, cli.NamedKinds)
+		})
+	}
+
 	c.Flags().StringArrayVar(&start.outage, "outage", nil, "simulate an outage of this `target`, such as region/us-east (repeatable)")
 	c.Flags().StringVar(&start.rto, "rto", "", "with --outage: the `duration` within which clients must have moved")
 }
@@ -203,7 +209,7 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 
 	dryRun = cli.AddDryRunFlag(c)
 	cli.AddReasonFlag(c, g)
-	addOutageFlags(c, &start)
+	addOutageFlags(c, g, &start)
 	c.Flags().StringVar(&start.hold, "hold", "", "with --outage: the `duration` for which it goes on after new connections have moved (default 1m)")
 	c.Flags().BoolVar(&start.practice, "practice", false, "run the checks and show the schedule without moving traffic")
 	follow.addFlags(c)

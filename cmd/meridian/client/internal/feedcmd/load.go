@@ -25,14 +25,17 @@ func loadCommand(g *cli.GlobalFlags) *cobra.Command {
 	return c
 }
 
+// loadKinds lists the kinds of target that can have a load.
+var loadKinds = cli.Kinds{"endpoint", "pool", "region", "service"}
+
 func loadSetCommand(g *cli.GlobalFlags) *cobra.Command {
 	var age string
 	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "set TARGET=VALUE...",
 		Short: "Set the load of one or more targets",
-		Long: `TARGET is endpoint/POOL/NAME, pool/NAME, region/NAME or service/NAME. VALUE is 0 to 1e15,
-in the same unit as the configured capacity.
+		Long: `TARGET is endpoint/POOL/NAME, pool/NAME, region/NAME or service/NAME, or a name or address
+that only one of them has. VALUE is 0 to 1e15, in the same unit as the configured capacity.
 
 If any value is rejected, none is stored. Each value expires after --max-age unless you
 report it again.`,
@@ -62,6 +65,17 @@ report it again.`,
 
 			if err := errors.Join(invalid...); err != nil {
 				return err
+			}
+
+			for i := range body.Loads {
+				load := &body.Loads[i]
+				target, err := g.ResolveTarget(cmd.Context(), load.Target, loadKinds)
+				if err != nil {
+					return err
+				}
+
+				args[i] = target + strings.TrimPrefix(args[i], load.Target)
+				load.Target = target
 			}
 
 			before := func(conn *cli.Connection) ([][]string, error) {

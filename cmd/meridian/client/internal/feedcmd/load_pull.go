@@ -54,9 +54,17 @@ Report each endpoint by itself. A sum over a region hides a server whose exporte
     --query 'sum by (server) (rate(haproxy_backend_http_requests_total{proxy="app"}[1m]))'`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if p.target != "" && !labelPlaceholder.MatchString(p.target) {
+				target, err := g.ResolveTarget(cmd.Context(), p.target, loadKinds)
+				if err != nil {
+					return err
+				}
+				p.target = target
+			}
 			if err := p.validate(); err != nil {
 				return err
 			}
+
 			conn, err := g.Connect()
 			if err != nil {
 				return err

@@ -2,6 +2,7 @@ package feedcmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -55,11 +56,28 @@ container, whose host name changes, set a name that stays the same.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return observe(cmd, g, o, args) },
 	}
 
-	c.Flags().StringVar(&o.Endpoint, "endpoint", "", "ID, address or host name of the endpoint that writes the log (required)")
+	c.Flags().StringVar(&o.Endpoint, "endpoint", "", "the server that writes the log: its address, hostname or POOL/NAME (required)")
 	c.Flags().StringVar(&o.Service, "service", "", "the service, if the log has requests for only one")
 	c.Flags().StringVar(&o.Source, "source", "", "a name that no other log of the endpoint has (default: the host and file name)")
 	c.Flags().StringArrayVar(&o.IgnoredPaths, "ignore-path", nil, "leave out requests for this path, such as other health checks (repeatable)")
 	return c
+}
+
+// observedServer returns the endpoint's ID for POOL/NAME, or for a name that is no hostname. It fails only for an ambiguous
+// name, because the feed must start while no node answers, or before the server exists.
+func observedServer(ctx context.Context, g *cli.GlobalFlags, conn *cli.Connection, text string) (string, error) {
+	if strings.ContainsAny(text, "/.:") {
+		return cli.WithEndpointKind(text), nil
+	}
+	if conn.HostnameTarget(ctx, text) != "" {
+		return text, nil
+	}
+
+	id, err := g.ResolveTarget(ctx, text, cli.Kinds{"endpoint"})
+	if errors.Is(err, cli.ErrAmbiguous) {
+		return "", err
+	}
+	return cmp.Or(id, text), nil
 }
 
 // observe checks the flags, and runs the feed until it is interrupted.
@@ -71,6 +89,10 @@ func observe(cmd *cobra.Command, g *cli.GlobalFlags, feed *logfeed.Feed, logs []
 		return fmt.Errorf("--source has %d bytes; the limit is %d", len(feed.Source), logfeed.MaxSource)
 	}
 	if feed.Conn, err = g.Connect(); err != nil {
+		return err
+	}
+
+	if feed.Endpoint, err = observedServer(cmd.Context(), g, feed.Conn, feed.Endpoint); err != nil {
 		return err
 	}
 

@@ -76,9 +76,14 @@ reports are not affected.`,
 				return err
 			}
 
-			what := fmt.Sprintf("the loads of %s above %s", args[0], cli.FormatFloat(above))
+			target, err := g.ResolveTarget(cmd.Context(), args[0], loadKinds)
+			if err != nil {
+				return err
+			}
+
+			what := fmt.Sprintf("the loads of %s above %s", target, cli.FormatFloat(above))
 			call := func() (*http.Response, error) {
-				return conn.RetractLoad(cmd.Context(), &api.RetractLoadParams{Target: args[0], Above: above})
+				return conn.RetractLoad(cmd.Context(), &api.RetractLoadParams{Target: target, Above: above})
 			}
 			if done, err := dryRun.Preview(cmd, g, conn, call, "drops the peaks with "+what); done || err != nil {
 				return err

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logfeed"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
@@ -169,7 +170,7 @@ func (c *Config) Identity() (Identity, error) {
 		addresses = []string{own}
 	}
 
-	id := Identity{Server: c.Server, Name: c.Name, Addresses: addresses}
+	id := Identity{Server: cli.WithEndpointKind(c.Server), Name: c.Name, Addresses: addresses}
 	if addresses != nil {
 		id.Server = addresses[0]
 	}
