@@ -3,6 +3,7 @@ package incidents
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
@@ -152,11 +153,14 @@ func (g *grouping) ofServices(p *period, within int64) (latest *incident) {
 	return latest
 }
 
-// relapsed returns the incident of which a failure is a relapse, or nil. It is a relapse if it soon affects clients and
-// all its services have only just recovered. It is also one if each of its targets has just recovered, or is in an
-// unreliable pool whose clients have just returned.
+// relapsed returns the incident of which a failure is a relapse, or nil. It is a relapse if it soon affects clients, and
+// all its services have only just recovered from trouble in the same region. It is also one if each of its targets has
+// just recovered, or is in an unreliable pool whose clients have just returned.
 func (g *grouping) relapsed(p *period) (in *incident) {
 	recent := g.ofServices(p, relapseWindow)
+	if recent != nil && recent.wasElsewhere(p) {
+		recent = nil
+	}
 	if recent != nil && p.Needed.From != 0 && p.Needed.From-p.From <= gatherLimit {
 		return recent
 	}
@@ -190,6 +194,12 @@ func (g *grouping) relapsed(p *period) (in *incident) {
 		in = l.to
 	}
 	return in
+}
+
+// wasElsewhere reports whether all of an incident's failures are known to be in other regions than a later one.
+func (in *incident) wasElsewhere(later *period) bool {
+	near := func(p *period) bool { return p.Region == "" || p.Region == later.Region }
+	return later.Region != "" && len(in.failures) > 0 && !slices.ContainsFunc(in.failures, near)
 }
 
 // neededUntil returns when a failure last affected clients, or 0 if it never did.

@@ -43,3 +43,21 @@ func TestRelapseOfUnreliablePool(t *testing.T) {
 		}
 	}
 }
+
+func TestFailureOfAnotherRegionIsNoRelapse(t *testing.T) {
+	outage := func(region string, s span) []*period {
+		failed := cause{Code: assess.Down, Region: region, Since: s.From, Needed: s, Recovered: true}
+		return []*period{
+			{facts: facts{Kind: kindFailure, span: s, cause: failed}, Services: []string{www}, Targets: []string{"endpoint/" + region + "/a"}},
+			{facts: facts{Kind: kindEffect, span: s, effect: effect{State: assess.StateFallback}}, Services: []string{www}},
+		}
+	}
+
+	for region, want := range map[string]int{"eu": 1, "us": 2} {
+		first := outage("eu", span{minute, minute + 20*second})
+		list := group(append(first, outage(region, span{minute + 26*second, 2 * minute})...))
+		if len(list) != want {
+			t.Errorf("eu and then %s: got %d incidents, want %d", region, len(list), want)
+		}
+	}
+}

@@ -173,7 +173,7 @@ func (a *account) answerEvents() (list []api.IncidentEvent) {
 
 		what := subject(w.failures)
 		targets := placesOf(w.failures)
-		text := fmt.Sprintf("%s left the answers of %s", capitalize(what), join(sortedSet(nodes)))
+		text := fmt.Sprintf("%s left the answers of %s", capitalize(what), joinKind("node", sortedSet(nodes)))
 		list = append(list, event(published, "answers", text, targets...))
 		if closes <= min(a.now, recovered) {
 			expired := "The earlier answers with " + what + " expired from caches"
