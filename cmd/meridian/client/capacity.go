@@ -82,7 +82,11 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 			if done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body); err != nil {
 				return err
 			} else if !done {
-				printCapacity(cmd.OutOrStdout(), report)
+				var sole map[string]string
+				if draft == "" { // a draft may move regions to other providers
+					sole = soleRegions(report.Losses, providersOf(cmd.Context(), conn))
+				}
+				printCapacity(cmd.OutOrStdout(), report, sole)
 			}
 
 			troubled := func(f api.Forecast) bool { return f.Result != capacity.OK && f.Result != capacity.Tight }
@@ -102,7 +106,45 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 	return c
 }
 
-func printCapacity(w io.Writer, r api.CapacityReport) {
+// providersOf returns the provider of each region that has one, both as targets. It is empty if they cannot be read.
+func providersOf(ctx context.Context, conn *cli.Connection) map[string]string {
+	regions, _, _ := cli.Decode[struct{ Items []struct{ Name, Provider string } }](cli.ReadResponse(conn.ListRegions(ctx)))
+
+	providers := map[string]string{}
+	for _, r := range regions.Items {
+		if r.Provider != "" {
+			providers["region/"+r.Name] = "provider/" + r.Provider
+		}
+	}
+	return providers
+}
+
+// soleRegions maps each provider among the losses that has only one region to that region, if it is among them too.
+// Losing either is the same.
+func soleRegions(losses []api.Forecast, providers map[string]string) map[string]string {
+	regions := map[string][]string{}
+	for region, provider := range providers {
+		regions[provider] = append(regions[provider], region)
+	}
+
+	sole := map[string]string{}
+	for _, f := range losses {
+		own := regions[f.Lost]
+		if len(own) == 1 && slices.ContainsFunc(losses, func(g api.Forecast) bool { return g.Lost == own[0] }) {
+			sole[f.Lost] = own[0]
+		}
+	}
+	return sole
+}
+
+// printCapacity prints a report. It names the providers in sole beside their regions, instead of repeating those.
+func printCapacity(w io.Writer, r api.CapacityReport, sole map[string]string) {
+	alias := map[string]string{}
+	for provider, region := range sole {
+		alias[region] = provider
+	}
+	r.Losses = slices.DeleteFunc(slices.Clone(r.Losses), func(f api.Forecast) bool { return sole[f.Lost] != "" })
+
 	if len(r.Losses) == 0 {
 		fmt.Fprintln(w, "No region has a server. To add one, see meridian explain region.")
 	}
@@ -122,6 +164,9 @@ func printCapacity(w io.Writer, r api.CapacityReport) {
 			title += " now, as no recorded hour is worse"
 		}
 		cli.PrintForecast(w, title, f, true)
+		if provider := alias[f.Lost]; provider != "" {
+			fmt.Fprintf(w, "  The same holds for %s, which has no other region.\n", provider)
+		}
 	}
 
 	if len(r.Missing) > 0 {

@@ -19,6 +19,8 @@ export default {
       await s.go(page, '/capacity', 'Capacity')
       const loss = panel('If region/us-east is lost')
       await s.sees(loss.getByText(bar), 90_000)
+      await s.sees(loss.getByText('The same holds for provider/aws'))
+      await s.gone(panel('If provider/aws is lost'))
       await s.sees(page.getByText('If any one region or provider fails, the other regions can take the traffic.'))
       await s.until(
         'the shares agree',

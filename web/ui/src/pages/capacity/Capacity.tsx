@@ -16,11 +16,12 @@ import { percent } from '../../shared/Share'
 import { weightedBy } from '../../shared/sources'
 import { Time } from '../../shared/Time'
 import { Moves, distanceText } from './Moves'
+import { soleProviders } from './providers'
 import type { CapacitySearch } from './search'
 
 const route = getRouteApi('/app/capacity')
 
-function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => void }) {
+function Loss({ forecast, provider, show }: { forecast: Schemas['Forecast']; provider?: string; show?: () => void }) {
   const button = show && forecast.moves.length > 0 && (
     <Button size="compact-xs" variant="default" aria-label={`Show on the map: ${forecast.lost ?? ''}`} onClick={show}>
       Show on the map
@@ -49,6 +50,7 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
             forecast.targets.some((t) => ['unknown', 'tight', 'overloaded'].includes(t.result)) &&
             ' The result is ok only because of that. Check the loads below.'}
           {forecast.stranded > 0 && ` ${percent(forecast.stranded)} of clients have no available server left.`}
+          {provider && ` The same holds for ${provider}, which has no other region.`}
           {forecast.at && (
             <>
               {' '}
@@ -77,15 +79,19 @@ const rank = (f: Schemas['Forecast']) => Object.keys(summaries).indexOf(f.result
 
 function Report({
   report,
+  regions,
   lose,
   show,
 }: {
   report: Schemas['CapacityReport']
+  regions: Schemas['Region'][]
   lose?: string
   show: (lose?: string) => void
 }) {
   const map = useRef<HTMLDivElement>(null)
-  const losses = report.losses.toSorted((a, b) => rank(a) - rank(b))
+  const providers = soleProviders(report.losses.map((f) => f.lost), regions)
+  const repeated = new Set<string | undefined>(providers.values())
+  const losses = report.losses.filter((f) => !repeated.has(f.lost)).toSorted((a, b) => rank(a) - rank(b))
   const worst = losses.at(0)
   if (!worst)
     return (
@@ -94,7 +100,7 @@ function Report({
         each region’s load to Meridian.
       </EmptyState>
     )
-  const shown = losses.find((f) => f.lost === lose) ?? worst
+  const shown = losses.find((f) => lose && [f.lost, providers.get(f.lost)].includes(lose)) ?? worst
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} style={{ alignItems: 'start' }}>
       <Panel
@@ -123,6 +129,7 @@ function Report({
           <Loss
             key={f.lost}
             forecast={f}
+            provider={providers.get(f.lost)}
             show={
               f === shown
                 ? undefined
@@ -195,6 +202,7 @@ export default function Capacity() {
         {({ body }) => (
           <Report
             report={body}
+            regions={draft ? [] : regions} // a draft may move them to other providers
             lose={lose}
             show={(target) => {
               set({ lose: target })

@@ -1,0 +1,31 @@
+package client
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+func TestCapacityDoesNotRepeatARegionAsItsProvider(t *testing.T) {
+	var report api.CapacityReport
+	for _, lost := range []string{"region/ap", "region/eu", "region/us", "provider/aws", "provider/gcp"} {
+		report.Losses = append(report.Losses, api.Forecast{Lost: lost, Result: "ok"})
+	}
+	providers := map[string]string{"region/ap": "provider/aws", "region/us": "provider/aws", "region/eu": "provider/gcp"}
+
+	var out strings.Builder
+	printCapacity(&out, report, soleRegions(report.Losses, providers))
+	for text, want := range map[string]bool{
+		"If region/eu is lost": true, "The same holds for provider/gcp": true, "If provider/gcp is lost": false,
+		"If provider/aws is lost": true, "The same holds for provider/aws": false,
+	} {
+		if strings.Contains(out.String(), text) != want {
+			t.Errorf("the output has %q: %t, want %t:\n%s", text, !want, want, &out)
+		}
+	}
+
+	if sole := soleRegions(report.Losses[4:], providers); len(sole) > 0 {
+		t.Errorf("a provider that was asked for alone is left out: %v", sole)
+	}
+}
