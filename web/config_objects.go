@@ -57,6 +57,11 @@ func isObjectPath(path string) bool {
 // list responds with all objects of the kind.
 func (o objectRoutes) list(c *gin.Context) {
 	state := readableBy(c.Request, o.s.cfg.Node.State())
+	plans := o.kind.ID == "drill-plan" // their list depends on more than the configuration
+	if !plans && configUnchanged(c, state) {
+		return
+	}
+
 	items := make([]any, 0, o.kind.Len(state))
 	for name := range o.kind.Keys(state) {
 		v, _, _ := o.kind.Get(state, name)
@@ -64,7 +69,7 @@ func (o objectRoutes) list(c *gin.Context) {
 	}
 
 	setVersionHeaders(c, state, state.ConfigRevision)
-	o.s.writeJSON(c, http.StatusOK, objectList{Items: items, SchedulesPaused: o.kind.ID == "drill-plan" && state.Cluster.SchedulesPaused})
+	o.s.writeJSON(c, http.StatusOK, objectList{Items: items, SchedulesPaused: plans && state.Cluster.SchedulesPaused})
 }
 
 // objectList is the response that lists the objects of one kind.

@@ -16,7 +16,11 @@ import (
 	"github.com/meridian-gtm/meridian/web/internal/suggest"
 )
 
-func (s *server) GetConfig(c *gin.Context) { s.writeConfig(c, s.cfg.Node.State()) }
+func (s *server) GetConfig(c *gin.Context) {
+	if state := s.cfg.Node.State(); !configUnchanged(c, state) {
+		s.writeConfig(c, state)
+	}
+}
 
 // writeConfig responds with the configuration document of state, as JSON or YAML.
 func (s *server) writeConfig(c *gin.Context, state *policy.State) {

@@ -45,6 +45,11 @@ func (s *server) StreamEvents(c *gin.Context, params api.StreamEventsParams) {
 		return
 	}
 
+	var notices <-chan string
+	if node, ok := s.cfg.Node.(changeTracker); ok && params.Changes {
+		notices = changeNotices(ctx, node)
+	}
+
 	tick := time.NewTicker(heartbeatInterval)
 	defer tick.Stop()
 
@@ -70,6 +75,7 @@ func (s *server) StreamEvents(c *gin.Context, params api.StreamEventsParams) {
 			seen = eventID{}
 			ev.Text = s.replaceTokenIDs(ev.Text)
 			text = fmt.Sprintf("id: %s:%d\nevent: %s\ndata: %s\n\n", ev.Node, ev.Seq, ev.Type, compactJSON(ev))
+		case text = <-notices:
 		case <-tick.C:
 			text = ": nothing new\n\n"
 		}

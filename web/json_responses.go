@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"net/http"
 	"strconv"
 	"time"
 
@@ -26,6 +27,18 @@ func (s *server) writeJSON(c *gin.Context, status int, v any) {
 func setVersionHeaders(c *gin.Context, state *policy.State, rev uint64) {
 	c.Header("ETag", entityTag(rev))
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
+}
+
+// configUnchanged responds with 304 and returns true if the request's If-None-Match names the configuration's revision.
+// It is for responses that depend on nothing else.
+func configUnchanged(c *gin.Context, state *policy.State) bool {
+	if c.GetHeader("If-None-Match") != entityTag(state.ConfigRevision) {
+		return false
+	}
+
+	setVersionHeaders(c, state, state.ConfigRevision)
+	c.Status(http.StatusNotModified)
+	return true
 }
 
 // entityTag formats a revision as an ETag.

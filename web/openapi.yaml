@@ -511,6 +511,7 @@ paths:
             application/json: {schema: {$ref: '#/components/schemas/Config'}}
           x-other-content:
             application/yaml: {schema: {type: string}}
+        '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
     put:
       operationId: putConfig
@@ -572,6 +573,7 @@ paths:
           description: The regions, sorted by name. The ETag is the revision of the configuration.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/RegionList'}}}
+        '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
   /regions/{name}:
     parameters: [{name: name, in: path, required: true, description: 'The name of the region.', schema: {type: string}, example: us-east}]
@@ -638,6 +640,7 @@ paths:
           description: The providers, sorted by name. The ETag is the revision of the configuration.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/ProviderList'}}}
+        '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
   /providers/{name}:
     parameters: [{name: name, in: path, required: true, description: 'The name of the provider.', schema: {type: string}, example: aws}]
@@ -704,6 +707,7 @@ paths:
           description: The monitors, sorted by name. The ETag is the revision of the configuration.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/MonitorList'}}}
+        '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
   /monitors/{name}:
     parameters: [{name: name, in: path, required: true, description: 'The name of the monitor.', schema: {type: string}, example: web}]
@@ -770,6 +774,7 @@ paths:
           description: The pools, sorted by name. The ETag is the revision of the configuration.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/PoolList'}}}
+        '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
   /pools/{name}:
     parameters: [{name: name, in: path, required: true, description: 'The name of the pool.', schema: {type: string}, example: web-eu}]
@@ -896,6 +901,7 @@ paths:
           description: The templates, sorted by name. The ETag is the revision of the configuration.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/TemplateList'}}}
+        '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
   /templates/{name}:
     parameters: [{name: name, in: path, required: true, description: 'The name of the template.', schema: {type: string}, example: worldwide}]
@@ -963,6 +969,7 @@ paths:
           description: The services, sorted by name. The ETag is the revision of the configuration.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/ServiceList'}}}
+        '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
   /services/{name}:
     parameters: [{name: name, in: path, required: true, description: The service's first name., schema: {type: string}, example: www.example.com}]
@@ -1032,6 +1039,7 @@ paths:
           description: The safety rules, sorted by name. The ETag is the revision of the configuration.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/SafetyRuleList'}}}
+        '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
   /safety-rules/{name}:
     parameters: [{name: name, in: path, required: true, description: 'The name of the safety rule.', schema: {type: string}, example: keep-one}]
@@ -1098,6 +1106,7 @@ paths:
           description: The signing policies, sorted by name. The ETag is the revision of the configuration.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/SigningPolicyList'}}}
+        '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
   /signing-policies/{name}:
     parameters: [{name: name, in: path, required: true, description: 'The name of the zone.', schema: {type: string}, example: example.com}]
@@ -1151,6 +1160,7 @@ paths:
           description: The review rules, sorted by name. The ETag is the revision of the configuration.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/ReviewRuleList'}}}
+        '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
   /review-rules/{name}:
     parameters: [{name: name, in: path, required: true, description: 'The name of the review rule.', schema: {type: string}, example: four-eyes}]
@@ -1203,6 +1213,7 @@ paths:
           description: The secondary zones, sorted by name. The ETag is the revision of the configuration.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/SecondaryZoneList'}}}
+        '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
   /secondary-zones/{name}:
     parameters: [{name: name, in: path, required: true, description: 'The name of the secondary zone.', schema: {type: string}, example: example.org}]
@@ -1346,6 +1357,7 @@ paths:
           description: The zone transfer settings, sorted by name. The ETag is the revision of the configuration.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/ZoneTransferList'}}}
+        '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
   /zone-transfers/{name}:
     parameters: [{name: name, in: path, required: true, description: 'The name of the zone transfer setting.', schema: {type: string}, example: provider}]
@@ -1859,6 +1871,7 @@ paths:
           description: The places, sorted by name. The ETag is the revision of the configuration.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/PlaceOverrideList'}}}
+        '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
   /places/{name}:
     parameters: [{name: name, in: path, required: true, description: The place's CIDR (encode the slash as %2F) or AS number (AS64500)., schema: {type: string}, example: 192.0.2.0%2F24}]
@@ -3162,6 +3175,7 @@ paths:
         IDs are valid for one run of one node; any other ID replays the whole buffer.
         An idle stream gets a comment every 15 seconds.
       parameters:
+        - {name: changes, in: query, description: 'Also send a `changed` message at the start, and after any change of the node''s state or answers, at most four times a second. Its data is `{"ageMs": N}`, the time since the last change. Load reports and repeated signals do not count.', schema: {type: boolean, default: false}, example: false}
         - {name: Last-Event-ID, in: header, description: 'The `id` of the last event you received.', schema: {type: string}}
       responses:
         '200': {description: The stream., content: {text/event-stream: {schema: {type: string}}}}
@@ -3979,6 +3993,8 @@ components:
     DraftPath: {name: id, in: path, required: true, description: The draft ID., schema: {type: string}, example: d17}
     RevisionPath: {name: revision, in: path, required: true, description: The revision number., schema: {type: integer, format: uint64}, example: 17}
   responses:
+    Unchanged:
+      description: '`If-None-Match` has the current ETag, so the response has no body.'
     Written:
       description: The change was applied.
       headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}

@@ -67,6 +67,7 @@ var queryParameters = map[string][]string{
 	"POST /explain":  {"name", "type", "client", "source", "assume"},
 
 	"GET /sidecar/sites": {"server"},
+	"GET /events":        {"changes"},
 
 	"POST /cluster/step-down": {"to", "from"},
 

@@ -3084,6 +3084,14 @@ func (siw *ServerInterfaceWrapper) StreamEvents(c *gin.Context) {
 	// Parameter object where we will unmarshal all parameters from the context
 	var params StreamEventsParams
 
+	// ------------- Optional query parameter "changes" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "changes", c.Request.URL.Query(), &params.Changes, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter changes: %w", err), http.StatusBadRequest)
+		return
+	}
+
 	headers := c.Request.Header
 
 	// ------------- Optional header parameter "Last-Event-ID" -------------

@@ -21,6 +21,11 @@ func (n *Node) DropEvents(events uint64) {
 	n.dropped = events
 }
 
+// LastChange returns the state's clock, and the channel of [Node.Changed].
+func (n *Node) LastChange() (time.Time, <-chan struct{}) {
+	return time.Unix(0, n.State().Clock), n.Changed()
+}
+
 // emit numbers an event, stores it and wakes the streams. The caller must hold n.mu.
 func (n *Node) emit(ev notification.Event) {
 	ev.Seq, ev.Node = uint64(len(n.events)+1), "ns1"

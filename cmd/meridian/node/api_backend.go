@@ -86,6 +86,9 @@ func (n *Node) Events(ctx context.Context, after uint64) <-chan notification.Eve
 	return n.events.Subscribe(ctx, after)
 }
 
+// LastChange returns when the state or the answers last changed, and a channel that is closed when they next do.
+func (n *Node) LastChange() (time.Time, <-chan struct{}) { return n.events.LastChange() }
+
 // Open decrypts a value that Seal encrypted under the same name.
 func (n *Node) Open(name string, sealed []byte) ([]byte, error) { return n.dir.Unseal(name, sealed) }
 

@@ -22,6 +22,8 @@ type Log struct {
 	ring           []notification.Event             // oldest first; Since returns only the last maxEvents of these
 	added          chan struct{}                    // closed when an event is added
 	verdictChanges map[string][]policy.VerdictEvent // recent verdict changes by check, newest first
+	changedAt      time.Time                        // see LastChange
+	changed        chan struct{}                    // closed at the next change
 
 	SaveVerdictChange func(policy.VerdictEvent) // saves a verdict change without blocking; may be nil
 }
@@ -37,6 +39,8 @@ func New(node string) *Log {
 		seq:            uint64(time.Now().UnixMilli()) << 10,
 		added:          make(chan struct{}),
 		verdictChanges: map[string][]policy.VerdictEvent{},
+		changedAt:      time.Now(),
+		changed:        make(chan struct{}),
 	}
 }
 
@@ -57,6 +61,7 @@ func (log *Log) Emit(ev notification.Event) {
 
 	close(log.added)
 	log.added = make(chan struct{})
+	log.noteChangeLocked()
 }
 
 // Since returns the events after seq, and a channel that is closed when there are more.

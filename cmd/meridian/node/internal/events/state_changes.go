@@ -10,8 +10,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
-// EmitChanges emits events for the differences between two consecutively published states.
+// EmitChanges emits events for the differences between two consecutively published states, and notes the change.
 func (log *Log) EmitChanges(old, next *policy.State) {
+	if differs(old, next) {
+		log.NoteChange()
+	}
+
 	if old.Verdicts.Sum() != next.Verdicts.Sum() {
 		log.emitVerdicts(old, next)
 	}

@@ -51,6 +51,7 @@ type Publisher struct {
 	received    []timedPosition // when each state arrived, in order
 	state       *policy.State   // the newest state
 	local       snapshot.Local
+	lastInput   uint64 // the generation of local at its last change other than of countdowns
 	dirty       bool
 	held        bool            // serving has not started, because this node may be behind
 	stopped     bool            // serving has stopped permanently
@@ -143,9 +144,15 @@ func (p *Publisher) SetGeo(t *geo.Table) {
 	p.UpdateLocal(func(l *snapshot.Local) { l.Geo = t })
 }
 
-// SetCountdowns replaces the estimates of how soon each check's verdict may change.
+// SetCountdowns replaces the estimates of how soon each check's verdict may change. They only shorten TTLs, and in a
+// large cluster some are always running, so they do not count for [events.Log.LastChange].
 func (p *Publisher) SetCountdowns(countdowns map[string]units.Duration) {
-	p.UpdateLocal(func(l *snapshot.Local) { l.Near = countdowns })
+	p.mu.Lock()
+	p.local.Near = countdowns
+	p.local.Generation++
+	p.dirty = true
+	p.mu.Unlock()
+	p.schedule()
 }
 
 // SetControls replaces the local drains, and waits until they are published.
@@ -178,6 +185,7 @@ func (p *Publisher) UpdateLocal(set func(*snapshot.Local)) {
 	p.mu.Lock()
 	set(&p.local)
 	p.local.Generation++
+	p.lastInput = p.local.Generation
 	p.dirty = true
 	p.mu.Unlock()
 	p.schedule()
@@ -316,6 +324,9 @@ func (p *Publisher) publish(ctx context.Context, state *policy.State, local snap
 	current := true
 	if view == nil {
 		view, current = p.nextView(ctx, old, state, local)
+	}
+	if view == nil || !current { // no swap will announce this state
+		p.events.NoteChange()
 	}
 	if view == nil {
 		return

@@ -160,6 +160,17 @@ func (p *Publisher) processSwap(ctx context.Context, l Swap, found chan<- struct
 		before = l.Old.State
 	}
 	p.events.EmitChanges(before, l.Next.State)
+
+	if l.Old != nil && p.inputChangedAfter(l.Old.Position) {
+		p.events.NoteChange()
+	}
+}
+
+// inputChangedAfter reports whether a local input, such as a local drain, has changed since a position.
+func (p *Publisher) inputChangedAfter(at policy.Position) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.lastInput > at.Generation
 }
 
 // evaluate does the work that compiling s has left for later, until more returns false. It returns a panic as an error.
