@@ -15,7 +15,7 @@ export function useSession() {
   return useQuery(sessionQuery)
 }
 
-export const clusterQuery = { ...get('/cluster'), refetchInterval: 3_000, retry: 1 } as const
+export const clusterQuery = { ...get('/cluster'), refetchInterval: 3_500, retry: 1 } as const
 
 /** The cluster as this node sees it, never older than a few seconds. */
 export function useCluster() {

@@ -8,12 +8,13 @@ import IconSun from '@tabler/icons-react/dist/esm/icons/IconSun.mjs'
 import IconAuto from '@tabler/icons-react/dist/esm/icons/IconSunMoon.mjs'
 import IconUser from '@tabler/icons-react/dist/esm/icons/IconUserCircle.mjs'
 import IconClose from '@tabler/icons-react/dist/esm/icons/IconX.mjs'
-import { useQueryClient } from '@tanstack/react-query'
+import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link, useNavigate } from '@tanstack/react-router'
 
 import { write } from '../api/client'
 import { useFreshness } from '../api/freshness'
 import { useCluster, useSession, useOutOfDate } from '../api/guard'
+import { statusQuery } from '../pages/overview/ask'
 import { Actor } from '../shared/Actor'
 import { MenuButton } from '../shared/MenuButton'
 import type { Item } from '../shared/MenuOpened'
@@ -22,6 +23,7 @@ import { fullTime, parseDuration, span, useTick } from '../shared/Time'
 import { useZone } from '../shared/prefs'
 import { forgetUnsaved } from '../shared/unsaved'
 import mark from './favicon.svg'
+import { summarize } from './summary'
 
 /** The line on top: where one is, how the cluster is, who one is. */
 export function Header({ menu, toggle, help, goTo }: { menu: boolean; toggle: () => void; help: () => void; goTo: () => void }) {
@@ -29,6 +31,7 @@ export function Header({ menu, toggle, help, goTo }: { menu: boolean; toggle: ()
     <>
       <button type="button" className="iconbutton burger" onClick={toggle} aria-label={menu ? 'Close the menu' : 'Open the menu'}>{menu ? <IconClose size={19} /> : <IconMenu size={19} />}</button>
       <Link to="/" className="brand" aria-label="Meridian"><img src={mark} width={22} height={22} alt="" /><b className="from-xs">Meridian</b></Link>
+      <UsersState />
       <ClusterState />
       <span className="gap" />
       <button type="button" className="searchbox from-md" onClick={goTo}><IconSearch size={14} /><span>Search…</span><kbd>Ctrl K</kbd></button>
@@ -39,7 +42,22 @@ export function Header({ menu, toggle, help, goTo }: { menu: boolean; toggle: ()
   )
 }
 
-/** Leader, quorum, node and the age of what is shown. */
+/** The overview's state. Changes refresh it, so the poll is only for what time alone brings, such as a certificate's end. */
+function UsersState() {
+  const status = useQuery({ ...statusQuery, refetchInterval: 30_000, select: ({ body: { tone, headline, services } }) => ({ tone, headline, services }) })
+  const outOfDate = useOutOfDate()
+  const { paused } = useFreshness()
+  const stale = outOfDate || paused || status.isError
+  const { state, text } = summarize(status.data, stale)
+  return (
+    <Link to="/" className="usersstate" data-state={state} title={stale ? undefined : status.data?.headline}>
+      <StateIcon state={state} size={11} />
+      <b>{text}</b>
+    </Link>
+  )
+}
+
+/** Leader, quorum, node and the age of what is shown. It has a mark only in trouble: green is for the users' state alone. */
 function ClusterState() {
   const cluster = useCluster()
   const outOfDate = useOutOfDate()
@@ -53,9 +71,9 @@ function ClusterState() {
   const quorum = there * 2 > voters.length
   return (
     <Link to="/cluster" className="clusterstate" title={outOfDate ? undefined : `This is node ${c.node} (${c.role}). ${c.leader ? `The leader is ${c.leader}.` : 'There is no leader.'} ${there} of ${voters.length} voting nodes are reachable${quorum ? '' : ', which is not a majority'}. This node was last up to date ${age} ago.`}>
-      <StateIcon state={state} size={11} />
+      {state !== 'up' && <StateIcon state={state} size={11} />}
       <b className="mono from-sm">{c.node}</b>
-      {!outOfDate && <span className="from-sm">{c.leader ? <>leader <span className="mono">{c.leader}</span></> : <b>no leader</b>}</span>}
+      {!outOfDate && <span className="from-md">{c.leader ? <>leader <span className="mono">{c.leader}</span></> : <b>no leader</b>}</span>}
       <span className="num">{outOfDate ? '?' : there}/{voters.length} {c.members.some((m) => m.edge) ? 'voters' : 'nodes'}</span>
       <span className="num from-lg">synced {age} ago</span>
     </Link>
