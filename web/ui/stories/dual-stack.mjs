@@ -1,13 +1,9 @@
 /** A server that has only IPv4 in one pool, and both families in another. */
 import assert from 'node:assert/strict'
-import { setTimeout as sleep } from 'node:timers/promises'
-
-// A new page takes the events of the 10 s before it loaded for news (`loadedAt` in src/api/events.ts). The rest is slack.
-const newsAge = 15_000
 
 export default {
   title: 'a dual-stack server has the name and the state that the node gives it',
-  long: 'waits 15 s in its own demo for its edits to age',
+  long: 'needs a demo of its own',
   fresh: true,
   async run(s) {
     const page = await s.login()
@@ -25,8 +21,6 @@ export default {
       assert.equal(await rows.count(), 1)
     })
 
-    const editedAt = Date.now()
-
     await s.step('it is down if one endpoint is, and nothing is known of the other', async () => {
       await forceDown('endpoint/four/server-1')
       await s.sees(rows.getByText('down', { exact: true }))
@@ -38,9 +32,6 @@ export default {
     })
 
     await s.step('a page that only names servers does not read them again when health changes', async () => {
-      // Otherwise the edits of the pools would cause a second read, at any moment after the page has loaded.
-      await sleep(Math.max(0, editedAt + newsAge - Date.now()))
-
       const reads = []
       page.on('request', (request) => request.url().includes('/api/v1/servers') && reads.push(request.url()))
       await s.go(page, '/controls', 'Drains')

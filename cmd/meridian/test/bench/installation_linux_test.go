@@ -378,7 +378,7 @@ var overviewPaths = append([]string{
 	"/regions", "/services", "/pools", "/templates", "/controls", "/drills", "/geo/points", "/revisions?limit=40", "/cluster",
 }, livePaths...)
 
-// livePaths are what the page reads again after a verdict or a control (web/ui/src/api/events.ts).
+// livePaths are the costly reads that the page repeats after a change (web/ui/src/api/refresh.ts).
 var livePaths = []string{"/pool-health", "/windows", "/safety", "/stats", "/answers", "/health?state=degraded%2Cdown%2Cunknown&limit=100"}
 
 // startTraffic starts the clients, the load reporter, the log shippers and the UI. They run until the test ends,

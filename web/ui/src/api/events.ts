@@ -1,34 +1,11 @@
 import type { QueryClient } from '@tanstack/react-query'
 import { useSyncExternalStore } from 'react'
 
-import { kinds } from './kinds.gen'
+import { forgetRevisions } from './queries'
+import { refresher } from './refresh'
 import type { components } from './schema.gen'
-import { stale } from './queries'
 
 export type LiveEvent = components['schemas']['Event']
-
-const config = ['/config', ...kinds.map((k) => k.path)]
-const seen = ['/status', '/health', '/servers', '/pool-health', '/explain', '/answers', '/safety', '/windows', '/stats']
-
-/** What an event of each type makes stale. */
-export const touched: Record<string, readonly string[]> = {
-  verdict: [...seen, '/reports', '/controls'],
-  primary: [...seen, '/controls', '/drills'],
-  signal: ['/signals', '/health', '/pool-health'],
-  control: [...seen, '/controls', '/audit', '/revisions', '/residual'],
-  window: ['/windows', '/controls', '/drills', '/residual'],
-  config: [...config, ...seen, '/controls', '/revisions', '/audit', '/drafts'],
-  address: seen,
-  hostname: seen,
-  requests: [...seen, '/controls'],
-  dnssec: ['/zones', '/audit'],
-  zone: ['/zones', '/secondary-zones', '/secondary-status', '/transfers', '/revisions', '/audit', '/drafts'],
-  member: ['/cluster', '/status'],
-  leader: ['/cluster', '/status'],
-  island: ['/cluster', ...seen],
-  drill: ['/status', '/drills', '/reports', '/controls'],
-  gap: [''],
-}
 
 export interface Live {
   state: 'connecting' | 'live' | 'lost'
@@ -37,8 +14,6 @@ export interface Live {
 }
 
 const silence = 40_000 // a stream says something every 15 s, so this long without a word is a dead one
-const gather = 250 // so that a burst of events reads each path once
-const patience = 60_000 // no answer takes longer: the node ends it
 
 let live: Live = { state: 'connecting', since: Date.now(), events: [] }
 const listeners = new Set<() => void>()
@@ -81,64 +56,31 @@ export function parse(text: string): { messages: { id?: string; event: string; d
 
 const idOf = (e: LiveEvent) => `${e.node} ${e.seq}`
 
-/**
- * Gathers paths that events make stale, and has each read once for all that came meanwhile. A path whose last reading is not over
- * waits for it: to begin anew would cancel it, and of a flood nothing would ever be read. '' is every path.
- */
-export function gatherer(readAgain: (path: string) => Promise<unknown>): { tell: (paths: readonly string[]) => void; stop: () => void } {
-  const waiting = new Set<string>()
-  const busy = new Set<string>()
-  let timer: ReturnType<typeof setTimeout> | undefined
-  const free = (path: string) => (path === '' ? busy.size === 0 : !busy.has('') && !busy.has(path))
-  const wake = () => { if (waiting.size > 0) timer ??= setTimeout(turn, gather) }
-  const turn = () => {
-    timer = undefined
-    for (const path of (waiting.has('') ? [''] : [...waiting]).filter(free)) {
-      if (path === '') waiting.clear()
-      waiting.delete(path)
-      busy.add(path)
-      let bound: ReturnType<typeof setTimeout> | undefined
-      const over = new Promise((done) => { bound = setTimeout(done, patience) })
-      void Promise.race([readAgain(path), over]).catch(() => undefined).finally(() => {
-        clearTimeout(bound)
-        busy.delete(path)
-        wake()
-      })
-    }
-  }
-  return {
-    tell: (paths) => { paths.forEach((p) => waiting.add(p)); wake() },
-    stop: () => { clearTimeout(timer); waiting.clear() },
-  }
-}
-
-/**
- * When the page was loaded by the node's clock, which dates its events too, less a margin: a stream begins with what the node
- * remembers, and what happened before makes nothing stale that was read since.
- */
-export function loadedAt(res: Response, since = performance.now()): number {
-  return Date.parse(res.headers.get('Date') ?? '') - since - 10_000 // a clock that nobody sets: were the browser's set back, news would be taken for old
+/** Whether a notice is about a change since the page was loaded. A stream begins with one about the last change, however old. */
+export function isNews(notice: string, sinceLoad = performance.now()): boolean {
+  return (JSON.parse(notice) as { ageMs: number }).ageMs <= sinceLoad
 }
 
 /** Listens until stop is called. The browser's EventSource would hide heartbeats and the status of a refusal. */
 export function listen(qc: QueryClient): () => void {
   const stop = new AbortController()
   let last: string | undefined
-  const again = gatherer((path) => (path === '' ? qc.invalidateQueries() : stale(qc, [path])))
-  const { tell } = again
+  const again = refresher(qc)
 
   const once = async () => {
     const dead = new AbortController()
     let watch = setTimeout(() => dead.abort(), silence)
     try {
-      const res = await fetch('/api/v1/events', {
+      const res = await fetch('/api/v1/events?changes=true', {
         credentials: 'same-origin',
         headers: last ? { 'Last-Event-ID': last } : {},
         signal: AbortSignal.any([stop.signal, dead.signal]),
       })
       if (!res.ok || !res.body) return res.status
-      if (live.state === 'lost') tell(['']) // what was missed may not be remembered
-      const loaded = loadedAt(res)
+      if (live.state === 'lost') { // it may be another node, or another run of it
+        forgetRevisions()
+        again.changed()
+      }
       set({ state: 'live', since: Date.now() })
       const reader = res.body.pipeThrough(new TextDecoderStream()).getReader()
       let text = ''
@@ -149,15 +91,17 @@ export function listen(qc: QueryClient): () => void {
         watch = setTimeout(() => dead.abort(), silence)
         const got = parse(text + value)
         text = got.rest
-        if (got.messages.length === 0) continue
         const fresh = new Map<string, LiveEvent>()
         for (const m of got.messages) {
+          if (m.event === 'changed') {
+            if (isNews(m.data)) again.changed()
+            continue
+          }
           last = m.id ?? last
           const ev = JSON.parse(m.data) as LiveEvent
           fresh.set(idOf(ev), ev)
-          if (!(Date.parse(ev.at) < loaded)) tell(touched[m.event] ?? [''])
         }
-        set({ events: [...[...fresh.values()].reverse(), ...live.events.filter((e) => !fresh.has(idOf(e)))].slice(0, 200) })
+        if (fresh.size > 0) set({ events: [...[...fresh.values()].reverse(), ...live.events.filter((e) => !fresh.has(idOf(e)))].slice(0, 200) })
       }
     } finally {
       clearTimeout(watch)

@@ -19,6 +19,9 @@ export function readProblem(body: unknown, response: Response): Problem {
   }
 }
 
+/** Whether another try may succeed: the node did not respond, or was busy. */
+export const isTransient = (err: unknown) => [0, 429, 503].includes(problemOf(err).status)
+
 /** What went wrong, as a problem, whatever was thrown. */
 export function problemOf(err: unknown): Problem {
   if (err instanceof Refusal) return err.problem

@@ -1,31 +1,54 @@
-import { type QueryClient, queryOptions, useMutation, useQueryClient } from '@tanstack/react-query'
+import { queryOptions, useMutation, useQueryClient } from '@tanstack/react-query'
 import type { PathsWithMethod } from 'openapi-typescript-helpers'
 
-import { type Init, read } from './client'
+import { type Got, type Init, read } from './client'
 import { vitalPaths } from './freshness'
 import { hedged } from './hedge'
+import { kinds } from './kinds.gen'
+import { problemOf } from './problem'
+import { refreshAll } from './refresh'
 import type { paths } from './schema.gen'
 
 type Readable = PathsWithMethod<paths, 'get'>
 
+const configuration = new Set<string>(['/config', ...kinds.map((kind) => kind.path)])
+const revisions = new Map<string, string | undefined>() // of those, as last read
+
+/** Makes the next reads unconditional. A cluster that has been recovered may use a revision again. */
+export const forgetRevisions = () => revisions.clear()
+
+/** Reads the configuration or one of its lists, which can be large. The node sends nothing if `held` is current. */
+async function readIfChanged<T>(path: string, held: Got<T> | undefined, send: (headers: object) => Promise<Got<T>>): Promise<Got<T>> {
+  const etag = held?.etag === revisions.get(path) ? held?.etag : undefined
+  try {
+    const got = await send(etag ? { 'If-None-Match': etag } : {})
+    revisions.set(path, got.etag)
+    return got
+  } catch (error) {
+    if (held && problemOf(error).status === 304) return held
+    throw error
+  }
+}
+
 /**
  * The query of a path: `useQuery(get('/services/{name}', {params: {path: {name}}}))`. Its key is the path as the
- * contract has it, then its parameters, so that an event can make all of a path stale (see events.ts).
+ * contract has it, then its parameters. It is read again whenever the node has changed (see refresh.ts).
  */
 export function get<P extends Readable>(path: P, init?: Init<P, 'get'>) {
   return queryOptions({
     queryKey: [path as string, (init as { params?: unknown } | undefined)?.params ?? {}] as const,
-    queryFn: ({ signal }) => (vitalPaths.has(path) ? hedged((own) => read(path, init, own), signal) : read(path, init, signal)),
+    queryFn: ({ client, queryKey, signal }) => {
+      if (vitalPaths.has(path)) return hedged((own) => read(path, init, own), signal)
+      if (!configuration.has(path) || init) return read(path, init, signal)
+
+      const send = (headers: object) => read(path, { headers } as Init<P, 'get'>, signal)
+      return readIfChanged(path, client.getQueryData<Awaited<ReturnType<typeof send>>>(queryKey), send)
+    },
   })
 }
 
-/** Marks every query of these paths stale; those on the screen are read again. */
-export function stale(qc: QueryClient, list: readonly string[]) {
-  return qc.invalidateQueries({ predicate: (q) => list.some((p) => q.queryKey[0] === p || String(q.queryKey[0]).startsWith(p + '/')) })
-}
-
-/** A mutation after which the queries of the named paths are read again, whether it went well or was refused as stale. */
-export function useWrite<V, R>(make: (v: V) => Promise<R>, touches: readonly string[]) {
+/** A mutation after which the page is read again, whether it went well or was refused as stale. */
+export function useWrite<V, R>(make: (v: V) => Promise<R>, _touches?: readonly string[]) {
   const qc = useQueryClient()
-  return useMutation({ mutationFn: make, retry: false, onSettled: () => void stale(qc, touches) })
+  return useMutation({ mutationFn: make, retry: false, onSettled: () => void refreshAll(qc) })
 }

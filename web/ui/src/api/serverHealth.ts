@@ -8,7 +8,7 @@ import type { Standing } from './standing'
 
 export type ServerHealth = Schemas['ServerSummary']
 
-/** Polls a long list less often. Events still refresh it at once. */
+/** Polls a long list less often. A change still refreshes it at once. */
 function pollEvery(items: ServerHealth[] = []): number {
   const size = items.reduce((sum, item) => sum + item.endpoints.length, 0)
   return size < 5_000 ? 5_000 : 30_000

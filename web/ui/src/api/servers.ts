@@ -86,18 +86,29 @@ export const noServers = new Servers([], [])
 
 const everyServer = { params: { query: { merged: true, brief: true } } }
 
-/** Every server with its state. Health events refresh it. */
+/** Every server with its state. */
 export const serverList = get('/servers', everyServer)
 
-async function readGrouping({ client, queryKey, signal }: QueryFunctionContext): Promise<Server[]> {
-  // The first read is shared with the page. A later one follows an edit, which a request under way may have missed.
-  const first = client.getQueryData(queryKey) === undefined
-  const { body } = await (first ? client.fetchQuery(serverList) : read('/servers', everyServer, signal))
-
-  return body.items.map(serverOf)
+interface Grouping {
+  revision?: string // of the configuration, on which alone the grouping depends
+  servers: Server[]
 }
 
-// The grouping depends only on the pools, so it has their key: what refreshes them refreshes it, and health does not.
+async function readGrouping({ client, queryKey, signal }: QueryFunctionContext): Promise<Grouping> {
+  const held = client.getQueryData<Grouping>(queryKey)
+  if (!held) {
+    const [pools, list] = await Promise.all([client.fetchQuery(get('/pools')), client.fetchQuery(serverList)]) // shared with the page
+    return { revision: pools.etag, servers: list.body.items.map(serverOf) }
+  }
+
+  // The regions are a short list that carries the revision. A shared request that is under way may have missed an edit.
+  const { etag: revision } = await read('/regions', undefined, signal)
+  if (revision === held.revision) return held
+
+  const { body } = await read('/servers', everyServer, signal)
+  return { revision, servers: body.items.map(serverOf) }
+}
+
 const grouping = { queryKey: ['/pools', 'servers'], queryFn: readGrouping }
 
 const onlyIfInvalidated = (query: { state: { isInvalidated: boolean } }) => query.state.isInvalidated
@@ -110,7 +121,7 @@ const indexes = new WeakMap<object, { pools: object; servers: Servers }>()
 /** The configured servers. All callers share one index. One that is not `enabled` causes no read of the servers. */
 export function useServers(enabled = true): Servers {
   const { data, isError } = useQuery({ ...grouping, enabled, refetchOnMount: onlyIfInvalidated })
-  const all = data ?? (isError ? unknownServers : undefined)
+  const all = data?.servers ?? (isError ? unknownServers : undefined)
   const pools = useQuery({ ...get('/pools'), refetchOnMount: onlyIfInvalidated }).data?.body.items
   if (!all || !pools) return noServers
 

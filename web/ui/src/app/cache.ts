@@ -1,7 +1,7 @@
 import { QueryClient } from '@tanstack/react-query'
 
 import { onLoggedOut } from '../api/client'
-import { problemOf } from '../api/problem'
+import { isTransient } from '../api/problem'
 
 /** All that was read, by path and parameters. */
 export const cache = new QueryClient({
@@ -9,7 +9,7 @@ export const cache = new QueryClient({
     queries: {
       staleTime: 15_000,
       refetchOnWindowFocus: true,
-      retry: (count, err) => count < 2 && [0, 429, 503].includes(problemOf(err).status),
+      retry: (count, err) => count < 2 && isTransient(err),
     },
   },
 })

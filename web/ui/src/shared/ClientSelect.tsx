@@ -9,7 +9,7 @@ export { clientText }
 
 const citiesQuery = (text: string) => ({
   ...get('/geo/cities', { params: { query: { q: text.trim(), limit: 8 } } }),
-  staleTime: Infinity,
+  staleTime: 'static' as const,
   retry: false,
 })
 

@@ -16,7 +16,7 @@ export interface RegionLoad {
   text: string
 }
 
-export const loadsQuery = { ...get('/load'), refetchInterval: 5_000 } as const
+export const loadsQuery = { ...get('/load'), refetchInterval: 5_000, meta: { rest: 5_000 } } as const
 
 const sum = (values: (number | undefined)[]) =>
   values.includes(undefined) ? undefined : values.reduce<number>((total, v) => total + v!, 0)

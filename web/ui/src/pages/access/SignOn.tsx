@@ -13,6 +13,7 @@ import { EmptyState } from '../../shared/EmptyState'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { Loaded } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
+import { useSeen } from '../../shared/useSeen'
 import { FormButton, roles } from './Form'
 
 type OIDC = Schemas['OIDC']
@@ -22,7 +23,8 @@ const reread = () => read('/access/oidc')
 export default function SignOn() {
   const oidc = useQuery({ ...get('/access/oidc'), retry: false })
   const none = oidc.error && problemOf(oidc.error).status === 404
-  const remove = useWrite((reason: string) => writeAsSeen({ seen: oidc.data!, reread }, ({ etag }) => write('delete', '/access/oidc', {} as never, { etag, reason })), touches)
+  const [seen, remember] = useSeen(oidc.data)
+  const remove = useWrite((reason: string) => writeAsSeen({ seen: seen!, reread }, ({ etag }) => write('delete', '/access/oidc', {} as never, { etag, reason })), touches)
   if (none) { // what was there before it was ended is still in the query
     return (
       <EmptyState title="No single sign-on" command="meridian oidc set -f oidc.yaml" action={<Edit />}>
@@ -36,7 +38,7 @@ export default function SignOn() {
         <Panel title="OpenID Connect" actions={(
           <Group gap="xs">
             <Edit of={body} etag={etag} />
-            <ConfirmAction label="Turn off" title={`Turn off single sign-on with ${body.issuer}?`} does={(why) => ({ curl: { method: 'DELETE', path: '/access/oidc', reason: why }, cli: `oidc delete${because(why)}` })} needs="admin" run={(reason) => remove.mutateAsync(reason)}>
+            <ConfirmAction label="Turn off" title={`Turn off single sign-on with ${body.issuer}?`} does={(why) => ({ curl: { method: 'DELETE', path: '/access/oidc', reason: why }, cli: `oidc delete${because(why)}` })} needs="admin" onOpen={remember} run={(reason) => remove.mutateAsync(reason)}>
               <Text size="sm">This logs out everyone who used this provider, and nobody can log in through it any more. Local users and tokens keep working.</Text>
             </ConfirmAction>
             <CopyAs curl={{ path: '/access/oidc' }} cli="oidc show" json={body} />
@@ -65,10 +67,11 @@ function Edit({ of, etag }: { of?: OIDC; etag?: string }) {
   const names = (secrets.data?.body.items ?? []).map((s) => s.name)
   const row = (i: number, p: Partial<OIDC['roles'][number]>) => set({ roles: v.roles.map((r, j) => (i === j ? { ...r, ...p } : r)) })
   const send = (reason: string, base?: string) => write('put', '/access/oidc', { body: v } as never, { etag: base, reason })
-  const save = useWrite((reason: string) => (of ? writeAsSeen({ seen: { body: of, etag }, reread }, (base) => send(reason, base.etag)) : send(reason)), touches)
+  const [seen, remember] = useSeen(of && { body: of, etag })
+  const save = useWrite((reason: string) => (seen ? writeAsSeen({ seen, reread }, (base) => send(reason, base.etag)) : send(reason)), touches)
   const missing = !v.issuer || !v.clientID || !v.redirectURL || v.roles.length === 0 || v.roles.some((r) => !(r.group ?? r.email))
   return (
-    <FormButton label={of ? 'Edit' : 'Set up'} title="Log in with OpenID Connect" button={of ? undefined : { variant: 'filled' }} missing={missing} save={(reason) => save.mutateAsync(reason)} onOpen={() => setV(of ?? empty())}>
+    <FormButton label={of ? 'Edit' : 'Set up'} title="Log in with OpenID Connect" button={of ? undefined : { variant: 'filled' }} missing={missing} save={(reason) => save.mutateAsync(reason)} onOpen={() => { setV(of ?? empty()); remember() }}>
       <TextInput label="Issuer" placeholder="https://login.example.com" value={v.issuer} onChange={(e) => set({ issuer: e.currentTarget.value })} required spellCheck={false} data-autofocus />
       <Group grow align="flex-start">
         <TextInput label="Client ID" value={v.clientID} onChange={(e) => set({ clientID: e.currentTarget.value })} required spellCheck={false} />

@@ -1,7 +1,7 @@
 import { queryOptions } from '@tanstack/react-query'
 
 import { write } from '../../api/client'
-import { stale } from '../../api/queries'
+import { refreshAll } from '../../api/refresh'
 
 /** The result of a receiver's latest test, which its form and its row share. Only an explicit fetch sends a test. */
 export const testDelivery = (name: string) =>
@@ -11,6 +11,6 @@ export const testDelivery = (name: string) =>
     retry: false,
     queryFn: ({ client }) =>
       write('post', '/notifications/{name}/test', { params: { path: { name } } }).finally(
-        () => void stale(client, ['/notifications']),
+        () => void refreshAll(client),
       ),
   })

@@ -11,6 +11,7 @@ import { EffectTable } from '../../shared/Effect'
 import { Panel } from '../../shared/Panel'
 import { StateIcon, StatusBadge } from '../../shared/Status'
 import { Time, span, useNow } from '../../shared/Time'
+import { useSeen } from '../../shared/useSeen'
 import css from './Changes.module.css'
 import type { Draft } from './words'
 
@@ -53,13 +54,14 @@ export function StartCanary({ draft, etag, fits, problem, effects }: { draft: Dr
   const [time, setTime] = useState<string>('10m')
   const [hold, setHold] = useState(false)
   const [when, setWhen] = useState<string[]>([])
+  const [seen, remember] = useSeen(etag)
   const start = useWrite(async (reason: string) => {
     if (nodes.length === 0) throw new Error('Choose at least one node.')
-    return write('post', '/drafts/{id}/canary', { params: { path: { id: draft.id } }, body: { nodes, for: time, hold: hold || undefined, abortWhen: when.length ? when : undefined } }, { etag, reason })
+    return write('post', '/drafts/{id}/canary', { params: { path: { id: draft.id } }, body: { nodes, for: time, hold: hold || undefined, abortWhen: when.length ? when : undefined } }, { etag: seen, reason })
   }, touches)
   const refused = draft.canary?.state === 'running' ? 'A canary is already running.' : members.length === 1 ? 'A canary tries the draft on only some nodes, so it needs a cluster of at least two nodes.' : !fits ? problem ?? 'This draft conflicts with the current configuration.' : undefined
   return (
-    <ConfirmAction label="Canary" title={`Try ${draft.id}, ${draft.title}, on some nodes?`} does={(why) => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/canary`, body: { nodes, for: time, hold: hold || undefined, abortWhen: when.length ? when : undefined }, reason: why }, cli: `draft canary ${draft.id}${nodes.map((n) => ` --node ${shell(n)}`).join('')} --for ${shell(time)}${hold ? ' --hold' : ''}${when.map((w) => ` --abort-when ${shell(w)}`).join('')}` })} needs="editor" reason="optional" danger={false} refused={refused} run={(r) => start.mutateAsync(r)}>
+    <ConfirmAction label="Canary" title={`Try ${draft.id}, ${draft.title}, on some nodes?`} does={(why) => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/canary`, body: { nodes, for: time, hold: hold || undefined, abortWhen: when.length ? when : undefined }, reason: why }, cli: `draft canary ${draft.id}${nodes.map((n) => ` --node ${shell(n)}`).join('')} --for ${shell(time)}${hold ? ' --hold' : ''}${when.map((w) => ` --abort-when ${shell(w)}`).join('')}` })} needs="editor" reason="optional" danger={false} refused={refused} onOpen={remember} run={(r) => start.mutateAsync(r)}>
       <Text size="sm">These nodes answer real DNS queries with the draft’s configuration, as a trial (a canary). All other nodes keep the published configuration.</Text>
       <MultiSelect label="Nodes" data={members.map((m) => m.node)} value={nodes} onChange={setNodes} required hidePickedOptions placeholder={nodes.length ? '' : 'Choose nodes'} />
       <Group align="end">

@@ -17,6 +17,7 @@ import { Panel } from '../../shared/Panel'
 import { percent } from '../../shared/Share'
 import { StateIcon, StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
+import { useSeen } from '../../shared/useSeen'
 import { CanaryNow, StartCanary } from './Canary'
 import css from './Changes.module.css'
 import { Diff } from './Diff'
@@ -135,14 +136,15 @@ function Review({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }
   const me = useSession().data?.body.actor
   const [verdict, setVerdict] = useState<'approve' | 'reject'>('approve')
   const [comment, setComment] = useState('')
+  const [seen, remember] = useSeen(etag)
   const review = useWrite(async () => {
     if (verdict === 'reject' && !comment.trim()) throw new Error('Add a comment so the author knows what to fix.')
-    return write('post', '/drafts/{id}/reviews', { params: { path: { id: draft.id } }, body: { verdict, comment: comment.trim() || undefined } }, { etag })
+    return write('post', '/drafts/{id}/reviews', { params: { path: { id: draft.id } }, body: { verdict, comment: comment.trim() || undefined } }, { etag: seen })
   }, touches)
   const own = me !== undefined && me === draft.author
   return (
     <ConfirmAction label="Review" title={`Review ${draft.id}, ${draft.title}`} does={() => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/reviews`, body: { verdict, comment: comment.trim() || undefined } }, cli: `draft ${verdict} ${draft.id}${comment.trim() ? ` --comment ${shell(comment.trim())}` : ''}` })} needs="editor" reason="none" danger={false} button={{ variant: 'default' }}
-      refused={own ? 'You cannot review your own draft.' : undefined} run={() => review.mutateAsync(undefined)}>
+      refused={own ? 'You cannot review your own draft.' : undefined} onOpen={remember} run={() => review.mutateAsync(undefined)}>
       <SegmentedControl aria-label="Decision" value={verdict} onChange={(v) => setVerdict(v as 'approve' | 'reject')} data={[{ value: 'approve', label: 'Approve' }, { value: 'reject', label: 'Reject' }]} />
       <Text size="sm">{verdict === 'approve' ? 'The draft can be published once it has enough approvals. If the draft is edited later, your approval no longer counts.' : 'Rejecting the draft blocks publishing. The block ends when you approve the draft, or when someone edits its content.'}</Text>
       <TextInput label="Comment" required={verdict === 'reject'} value={comment} onChange={(e) => setComment(e.currentTarget.value)} maxLength={1000} />
@@ -152,11 +154,12 @@ function Review({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }
 
 function Publish({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }) {
   const { draft, fits, problem, changes } = got.body
-  const publish = useWrite((reason: string) => write('post', '/drafts/{id}/publish', { params: { path: { id: draft.id } } }, { etag, reason }), touches)
+  const [seen, remember] = useSeen(etag)
+  const publish = useWrite((reason: string) => write('post', '/drafts/{id}/publish', { params: { path: { id: draft.id } } }, { etag: seen, reason }), touches)
   const rejected = verdicts(draft).find((r) => !r.approve)
   return (
     <ConfirmAction label="Publish" title={`Publish ${draft.id}, ${draft.title}?`} does={(why) => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/publish`, reason: why }, cli: `draft publish ${draft.id}${because(why)}` })} needs="editor" reason="optional" danger={false} button={{ variant: 'filled' }}
-      refused={!fits ? problem ?? 'This draft conflicts with the current configuration.' : rejected ? `${actorText(rejected.actor, rejected.actorName)} rejected the draft.` : undefined} run={(r) => publish.mutateAsync(r)}>
+      refused={!fits ? problem ?? 'This draft conflicts with the current configuration.' : rejected ? `${actorText(rejected.actor, rejected.actorName)} rejected the draft.` : undefined} onOpen={remember} run={(r) => publish.mutateAsync(r)}>
       <Text size="sm">This atomically applies <b>{count(changes.length)}</b> change{changes.length === 1 ? '' : 's'} to <b className="mono">{[...new Set(changes.map((c) => c.object))].slice(0, 6).join(', ')}</b>.</Text>
       <Effects of={got.body} edits={changes} />
     </ConfirmAction>

@@ -30,7 +30,7 @@ const columns: Column<Draft>[] = [
 export default function Drafts() {
   const { q } = route.useSearch()
   const navigate = route.useNavigate()
-  const drafts = useQuery({ ...get('/drafts'), refetchInterval: 15_000 })
+  const drafts = useQuery(get('/drafts'))
   return (
     <Page title="Changes" lead="Preview and review changes before you publish them." actions={<>{!!drafts.data?.body.items.length && <Button component={Link} to="/changes/new" size="compact-sm">Propose a change</Button>}<CopyAs curl={{ path: '/drafts' }} cli="draft list" json={drafts.data?.body} /></>}>
       <Tabs />

@@ -33,7 +33,7 @@ export function Editor(props: Props) {
   const { kind, name = '' } = props
   const config = useQuery(get('/config'))
   const zones = useQuery(get('/zones'))
-  const recommended = useQuery({ ...get('/suggestions/monitor'), staleTime: Infinity })
+  const recommended = useQuery({ ...get('/suggestions/monitor'), staleTime: 'static' })
   const feature = useQuery({ ...clusterQuery, select: ({ body }) => ({ level: body.feature?.level ?? 0 }) })
   const path = `${kind?.path}/{name}` as '/pools/{name}' // all kinds have the same route
   const object = useQuery({ ...get(path, { params: { path: { name } } }), enabled: !!name, staleTime: 0 })

@@ -5,7 +5,7 @@ import { useMemo, useState } from 'react'
 import { newKey, write } from '../../api/client'
 import { useWhyNot } from '../../api/guard'
 import { problemOf } from '../../api/problem'
-import { stale } from '../../api/queries'
+import { refreshAll } from '../../api/refresh'
 import type { FormState } from './fields/context'
 import {
   type Base,
@@ -24,7 +24,6 @@ import { emptyOutline, pointIntoOutline } from './model/outline'
 import { locate, readText, writeText } from './model/text'
 import { type Objection, tryChecks } from './trial'
 import { usePlan } from './usePlan'
-import { configPaths } from './paths'
 import { useReaddress } from './useReaddress'
 import { useSlots } from './useSlots'
 import { useSuggestion } from './useSuggestion'
@@ -194,7 +193,7 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, current:
       setSaving(undefined)
       return false
     } finally {
-      void stale(queries, configPaths)
+      void refreshAll(queries)
     }
   }
 

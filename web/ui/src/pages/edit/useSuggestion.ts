@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 
 import { type Schemas, write } from '../../api/client'
 import { problemOf } from '../../api/problem'
+import { seldom } from '../../api/refresh'
 import { type Issue, type NewZone, forField, zoneChoices, zoneFor } from './model/changes'
 import { type Outline, isFilled, usedServers } from './model/outline'
 import type { Work } from './useWork'
@@ -63,6 +64,7 @@ export function useSuggestion(
     queryKey: ['/config', 'suggestion', asked],
     enabled: enabled && asked !== '',
     gcTime: 0,
+    meta: seldom,
     refetchInterval: (query) => (query.state.data?.transient ? 3000 : false),
     placeholderData: (old) => old,
     queryFn: ({ signal }) => send(JSON.parse(asked) as Request, signal),

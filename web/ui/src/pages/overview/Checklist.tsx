@@ -4,6 +4,7 @@ import { Link } from '@tanstack/react-router'
 import { type ReactNode, useEffect, useState } from 'react'
 
 import { get } from '../../api/queries'
+import { seldom } from '../../api/refresh'
 import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
 import { EditLink } from '../edit/EditLink'
@@ -56,6 +57,7 @@ export function Checklist() {
     enabled: !!zone && !hidden,
     retry: false,
     staleTime: 60_000,
+    meta: seldom,
   }).data?.body
 
   const empty = services?.length === 0

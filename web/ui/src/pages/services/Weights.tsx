@@ -78,7 +78,7 @@ export function WeightsButton({ subject }: { subject: Subject }) {
 }
 
 function Editor({ subject, close }: { subject: Subject; close: () => void }) {
-  const now = useQuery({ queryKey: ['weights', subject.title], queryFn: subject.load, gcTime: 0, staleTime: Infinity })
+  const now = useQuery({ queryKey: ['weights', subject.title], queryFn: subject.load, gcTime: 0, staleTime: 'static' })
   if (now.error) return <ErrorBox error={now.error} retry={() => void now.refetch()} />
   if (!now.data) return <Skeleton height={160} />
   return <Form subject={subject} now={now.data} close={close} />

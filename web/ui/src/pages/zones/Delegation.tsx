@@ -5,6 +5,7 @@ import { type FormEvent, useMemo, useState } from 'react'
 
 import type { Schemas } from '../../api/client'
 import { get } from '../../api/queries'
+import { seldom } from '../../api/refresh'
 import { CopyAs } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { Command } from '../../shared/EmptyState'
@@ -22,7 +23,7 @@ const words = { ok: ['up', 'correct'], warnings: ['degraded', 'needs attention']
 export default function DelegationPage() {
   const { zone } = route.useParams()
   const { resolver } = route.useSearch()
-  const q = useQuery({ ...get('/zones/{zone}/delegation', { params: { path: { zone }, query: resolver ? { resolver } : {} } }), retry: false, staleTime: 60_000, refetchOnWindowFocus: false })
+  const q = useQuery({ ...get('/zones/{zone}/delegation', { params: { path: { zone }, query: resolver ? { resolver } : {} } }), retry: false, staleTime: 60_000, meta: seldom, refetchOnWindowFocus: false })
   const d = q.data?.body
   const [state, word] = words[d?.state ?? 'unknown']
   return (

@@ -9,6 +9,7 @@ import { because, CopyAs, shell } from '../../shared/CopyAs'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { OverrideRules } from '../../shared/OverrideRules'
 import { ReasonInput } from '../../shared/ReasonInput'
+import { useSeen } from '../../shared/useSeen'
 import type { Written } from './Warnings'
 import { putZone, textOf } from './files'
 import { createZone } from './creation'
@@ -28,15 +29,16 @@ export function PutZone({ zone, etag, records, done }: { zone?: string; etag?: s
   const [why, setWhy] = useState('')
   const [override, setOverride] = useState<string[]>([])
   const apex = (zone ?? name).trim().replace(/\.$/, '')
+  const [seen, remember] = useSeen(etag)
   const put = useWrite((): Promise<{ body: Written }> => how === 'new'
     ? createZone(apex, server, mail, why, override)
-    : putZone(apex, file?.text ?? text, zone ? etag : '"0"', why, override), ['/zones', '/revisions'])
+    : putZone(apex, file?.text ?? text, zone ? seen : '"0"', why, override), ['/zones', '/revisions'])
   const missing = !apex || (how === 'file' && !(file?.text ?? text).trim())
   const label = zone ? 'Import' : 'New zone'
   const take = async (f: File | null) => { if (f) setFile({ name: f.name, text: await textOf(f) }) }
   return (
     <>
-      <Guarded why={whyNot}><Button size="compact-sm" variant={zone ? 'default' : 'filled'} data-disabled={whyNot ? true : undefined} aria-disabled={!!whyNot} onClick={() => { if (!whyNot) { put.reset(); setOverride([]); setFile(undefined); open() } }}>{label}</Button></Guarded>
+      <Guarded why={whyNot}><Button size="compact-sm" variant={zone ? 'default' : 'filled'} data-disabled={whyNot ? true : undefined} aria-disabled={!!whyNot} onClick={() => { if (!whyNot) { put.reset(); setOverride([]); setFile(undefined); remember(); open() } }}>{label}</Button></Guarded>
       <Modal opened={opened} onClose={close} title={zone ? `Replace all of ${zone}?` : 'New zone'} size="lg" centered closeButtonProps={{ 'aria-label': 'Close' }}>
         <form onSubmit={(e) => { e.preventDefault(); if (!missing && !whyNot) put.mutate(undefined, { onSuccess: ({ body }) => { close(); done(apex, body) } }) }}>
           <Stack gap="md">

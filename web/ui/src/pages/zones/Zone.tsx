@@ -32,7 +32,7 @@ export default function Zone() {
   const search = route.useSearch()
   const navigate = route.useNavigate()
   const router = useRouter()
-  const zones = useQuery({ ...get('/zones'), refetchInterval: 10_000 }) // failovers and new signatures raise the serial too
+  const zones = useQuery(get('/zones'))
   const services = useQuery(get('/services')).data?.body.items
   const summary = zones.data?.body.items.find((z) => z.name.replace(/\.$/, '').toLowerCase() === zone.toLowerCase())
   const records = useQuery({ queryKey: ['/zones/{zone}/rrsets', zone, search], queryFn: ({ signal }) => page(zone, search, signal), placeholderData: keepPreviousData, retry: false })

@@ -1,6 +1,7 @@
 import { useQueries, useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 
+import { read } from '../../api/client'
 import { get } from '../../api/queries'
 
 export const colors = 10 // that people tell apart
@@ -33,11 +34,13 @@ export function assignColors(names: readonly string[]): Map<string, number> {
  * swap colours with another. Empty if there are very many.
  */
 function useRegionsByAge(): string[] {
-  const all = useQuery(get('/regions')).data?.body.items.map((r) => r.name) ?? []
-  const names = all.length <= mostTracked ? all : []
-  const queries = names.map((name) => ({
-    ...get('/regions/{name}', { params: { path: { name } } }),
-    staleTime: Infinity,
+  const all = useQuery(get('/regions')).data?.body.items ?? []
+  const regions = all.length <= mostTracked ? all : []
+  const names = regions.map((r) => r.name)
+  const queries = regions.map((region) => ({
+    queryKey: ['/regions/{name}', 'revision', region], // only an edit changes that
+    queryFn: () => read('/regions/{name}', { params: { path: { name: region.name } } }),
+    staleTime: 'static' as const,
   }))
   const revisions = useQueries({ queries }).map((q) => Number(/\d+/.exec(q.data?.etag ?? '')?.[0] ?? Number.MAX_VALUE))
 

@@ -13,7 +13,7 @@ export function usePlaceText(place: unknown): string {
   const city = useQuery({
     ...get('/geo/cities', { params: { query: { near, limit: 1 } } }),
     enabled,
-    staleTime: Infinity,
+    staleTime: 'static' as const,
   }).data?.body.items[0]
   return city && city.lat === lat && city.lon === lon ? `${city.name}, ${countryName(city.country)}` : placeText(place)
 }

@@ -1,0 +1,39 @@
+import { settled } from './places.mjs'
+
+// What differs between any two looks at a page: times, durations and live measurements.
+const moving = [
+  /\d\d:\d\d(:\d\d)?(\.\d+)?/g,
+  /([\d.,]+ ?(ms|µs|s|min|h|m|d)\b ?)+/g,
+  /[\d.,]+k? ?(\/s|qps|[kKM]i?B)/g,
+]
+
+/** Returns a page's lines of text, and the colours of its marks and its map. */
+async function contentOf(page, measured) {
+  const { text, colors } = await page.evaluate(() => {
+    const parts = [...document.querySelectorAll('.usersstate, main, [role=dialog]')]
+    const shapes = parts.flatMap((part) => [...part.querySelectorAll('svg path')])
+    const fills = shapes.map((shape) => getComputedStyle(shape).fill).filter((fill) => fill !== 'none')
+    return { text: parts.map((part) => part.innerText).join('\n'), colors: fills }
+  })
+
+  const steady = [...moving, ...measured].reduce((rest, pattern) => rest.replace(pattern, '#'), text)
+  const areas = [...new Set(colors)].map((color) => `${colors.filter((c) => c === color).length} in ${color}`)
+  return [...steady.split('\n').filter((line) => line.trim()), ...areas.sort()]
+}
+
+/**
+ * Waits until an open page shows what a second browser shows on loading its address. The open page is not touched.
+ * `measured` has patterns for further figures that change by themselves, and `prepare` opens the same dialog.
+ */
+export async function equalsReloaded(s, open, second, { measured = [], prepare } = {}) {
+  await second.goto(open.url())
+  await settled(s, second)
+  await prepare?.(second)
+
+  await s.until(`${open.url()} equals a reloaded page`, async () => {
+    const [got, want] = await Promise.all([contentOf(open, measured), contentOf(second, measured)])
+    const at = [...got, ''].findIndex((line, i) => line !== (want[i] ?? ''))
+    const around = (lines) => JSON.stringify(lines.slice(Math.max(0, at - 2), at + 3))
+    if (at >= 0) throw new Error(`it shows ${around(got)}, and the reloaded one ${around(want)}`)
+  })
+}
