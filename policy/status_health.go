@@ -39,6 +39,8 @@ type EndpointHealth struct {
 	Controls  []string      `json:"controls,omitempty"`
 	Checks    []CheckHealth `json:"checks"` // empty if the endpoint has no monitor
 
+	Probed string `json:"-"` // the state by the probes alone; set only if it has controls
+
 	// The share of failed probes in percent, as the median over the vantages, under the monitor that finds the most.
 	// They are nil if it has not been measured.
 	FailureRate     *int   `json:"failureRate,omitempty"`

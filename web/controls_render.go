@@ -83,6 +83,30 @@ func (s *server) addEffect(a *api.Control, v *policy.Control) {
 	a.Ineffective, a.PartlyEffective = text, text != "" && movesSome
 }
 
+// newLabeler returns a labeler for a state, with what this node knows beyond it.
+func (s *server) newLabeler(state *policy.State) *status.Labeler {
+	snap, _ := s.cfg.Node.Snapshot() // nil if the node serves nothing
+	return status.NewLabeler(state, snap)
+}
+
+// addLabel adds to a, which has its coverage, the state of its servers and the real failover that made it.
+func addLabel(a *api.Control, v *policy.Control, state *policy.State, labels *status.Labeler) {
+	covered := state.CoveredEndpoints(v.Selection())
+	if a.Covers.Count > 0 && a.Covers.Count == len(a.Covers.Endpoints) { // spare each small drain a search of all pools
+		covered = func(yield func(*policy.Pool, *policy.Endpoint) bool) {
+			for _, listed := range a.Covers.Endpoints {
+				for pool, e := range state.EndpointsNamed(listed.Endpoint) {
+					if !yield(pool, e) {
+						return
+					}
+				}
+			}
+		}
+	}
+
+	a.Label, a.Failover = labels.Control(v, covered), labels.Failover(v.ID)
+}
+
 // addOverlap adds to a the endpoints that it covers, and the controls that it overrides or is overridden by.
 func addOverlap(a *api.Control, state *policy.State, r policy.ControlOverlap) {
 	servers := wording.ServersOf(state)

@@ -20,6 +20,8 @@ type endpointDetails struct {
 	DrainedSince time.Time `json:"drainedSince,omitzero"`
 	DrainReason  string    `json:"drainReason,omitempty"`
 
+	Label *api.StateLabel `json:"label,omitempty"`
+
 	Requests      *api.LoggedRequests `json:"requests,omitempty"`
 	DegradedSince time.Time           `json:"degradedSince,omitzero"`
 }
@@ -29,13 +31,15 @@ type endpointDetails struct {
 type endpointFinder struct {
 	state  *policy.State
 	logs   assess.Logs
+	labels *status.Labeler
 	pool   string
 	byName map[string]*policy.Endpoint
 }
 
 // newEndpointFinder returns a finder for the node's state, with its break-glass drains.
 func (s *server) newEndpointFinder() *endpointFinder {
-	return &endpointFinder{state: s.cfg.Node.State().WithControls(s.cfg.Local.Controls()), logs: s.loggedRequests()}
+	state := s.cfg.Node.State().WithControls(s.cfg.Local.Controls())
+	return &endpointFinder{state: state, logs: s.loggedRequests(), labels: status.NewLabeler(state, nil)}
 }
 
 // addresses returns an endpoint's addresses, or its hostname followed by the addresses that it resolves to.
@@ -67,7 +71,7 @@ func (f *endpointFinder) addresses(h *policy.EndpointHealth) []string {
 
 // details completes an endpoint's health for the API.
 func (f *endpointFinder) details(h policy.EndpointHealth) endpointDetails {
-	d := endpointDetails{EndpointHealth: h, Addresses: f.addresses(&h)}
+	d := endpointDetails{EndpointHealth: h, Addresses: f.addresses(&h), Label: f.labels.Endpoint(&h)}
 	cause, text := status.Cause(&h)
 	d.Cause = text
 	if sample := status.LatestFailure(&h); sample != nil && (text == "" || cause == sample.Cause) {

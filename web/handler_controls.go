@@ -172,12 +172,14 @@ func (s *server) ListControls(c *gin.Context) {
 	shared := sharedAddresses(state, controls...)
 	traffic := s.measureTraffic(c.Request.Context(), state, controls...)
 	off := switchedOffBy(state, downUnderDrains(state, poolsWithFailures(state)), controls, windows, traffic)
+	labels := s.newLabeler(state)
 	for i, v := range controls {
 		a := s.renderControl(v, windows[i])
 		a.SwitchedOff = off.renderOf(state, v.ID)
 		s.addEffect(&a, &v)
 		a.Handovers = s.controlHandovers(state, v.ID)
 		addOverlap(&a, state, overlaps[v.ID])
+		addLabel(&a, &v, state, labels)
 		a.Covers.SharedWith = shared[v.ID]
 		s.addOutages(&a, state)
 		s.addTraffic(c.Request.Context(), &a, state, v, windows[i], traffic, off, state.LimitOf(v))
@@ -217,6 +219,7 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 		setVersionHeaders(c, state, state.Revision)
 		a := s.renderControl(v, policy.Window{})
 		addOverlap(&a, state, s.controlOverlaps(state)[id])
+		addLabel(&a, &v, state, s.newLabeler(state))
 		s.addOutages(&a, state)
 		s.writeJSON(c, http.StatusOK, a)
 		return
@@ -233,6 +236,7 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 	a := s.renderControl(v, w)
 	a.Handovers = s.controlHandovers(state, v.ID)
 	addOverlap(&a, state, s.controlOverlaps(state)[id])
+	addLabel(&a, &v, state, s.newLabeler(state))
 	a.Covers.SharedWith = sharedAddresses(state, v)[id]
 	s.addOutages(&a, state)
 	s.addEffect(&a, &v)

@@ -12,25 +12,39 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/status"
 )
 
-// tallies counts the endpoints of pools or regions, by name.
-type tallies map[string]*assess.Tally
+// A tally gathers endpoints for their state and its label.
+type tally struct {
+	assess.Tally
+	group status.Group
+}
 
-func (t tallies) add(name string, h *policy.EndpointHealth) {
+func (t *tally) add(labels *status.Labeler, h *policy.EndpointHealth) {
+	t.Add(h)
+	labels.Add(&t.group, h)
+}
+
+// tallies holds the tallies of pools or regions, by name.
+type tallies map[string]*tally
+
+// of returns the tally with a name, and creates it if necessary.
+func (t tallies) of(name string) *tally {
 	if t[name] == nil {
-		t[name] = new(assess.Tally)
+		t[name] = new(tally)
 	}
-	t[name].Add(h)
+	return t[name]
 }
 
 // ListPoolHealth responds with the states of pools and regions, and the number of their endpoints in each state.
 func (s *server) ListPoolHealth(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := make([]api.PoolHealth, 0, state.Pools.Len())
+	labels := status.NewLabeler(state, nil)
 	pools, regions := tallies{}, tallies{}
-	sites := make([]assess.Tally, 0, cap(list)) // in the order of list
-	first := 0                                  // index in list of the current pool's first item
+	sites := make([]tally, 0, cap(list)) // in the order of list
+	first := 0                           // index in list of the current pool's first item
 	s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {
 		if len(list) > 0 && list[first].Pool != h.Pool {
 			first = len(list)
@@ -40,12 +54,12 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 		if at < first {
 			at = len(list)
 			list = append(list, api.PoolHealth{Pool: h.Pool, Region: h.Region})
-			sites = append(sites, assess.Tally{})
+			sites = append(sites, tally{})
 		}
 
-		sites[at].Add(h)
-		pools.add(h.Pool, h)
-		regions.add(h.Region, h)
+		sites[at].add(labels, h)
+		pools.of(h.Pool).add(labels, h)
+		regions.of(h.Region).add(labels, h)
 
 		p := &list[at]
 		*counterFor(&p.Counts, h.State)++
@@ -68,6 +82,10 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 		p.State = api.EndpointState(sites[i].Site(pool))
 		p.PoolState = api.EndpointState(pool)
 		p.RegionState = api.EndpointState(regions[p.Region].Region(lost))
+
+		p.Label = sites[i].group.Label(p.State)
+		p.PoolLabel = pools[p.Pool].group.Label(p.PoolState)
+		p.RegionLabel = regions[p.Region].group.Label(p.RegionState)
 	}
 
 	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
@@ -81,7 +99,7 @@ func (s *server) poolStates(state *policy.State, snap *snapshot.Snapshot, pools 
 		a := assess.Of(snap, s.stateClock())
 		for _, p := range snap.Pools() {
 			if t := pools[p.Name]; t != nil {
-				states[p.Name] = a.PoolState(p, t)
+				states[p.Name] = a.PoolState(p, &t.Tally)
 			}
 		}
 	}

@@ -15,11 +15,15 @@ import (
 // ListServers responds with the servers behind the endpoints.
 func (s *server) ListServers(c *gin.Context, params api.ListServersParams) {
 	health := map[string]suggest.Health{}
+	controlled := map[string]policy.EndpointHealth{}
 	s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {
 		item := suggest.Health{State: h.State, Controls: h.Controls, Unmonitored: len(h.Checks) == 0}
 		if h.State != "up" {
 			_, cause := status.Cause(h)
 			item.Why = cmp.Or(h.Why, cause)
+		}
+		if h.Controls != nil {
+			controlled[h.Endpoint] = *h
 		}
 
 		health[h.Endpoint] = item
@@ -30,6 +34,17 @@ func (s *server) ListServers(c *gin.Context, params api.ListServersParams) {
 	if err != nil {
 		s.writeError(c, err)
 		return
+	}
+
+	labels := status.NewLabeler(s.cfg.Node.State(), nil)
+	for i := range list {
+		var g status.Group
+		for _, id := range list[i].Endpoints {
+			h := controlled[id]
+			h.State = health[id].State
+			labels.Add(&g, &h)
+		}
+		list[i].Label = g.Label(list[i].State)
 	}
 
 	addJobs(list, s.loggedRequests())

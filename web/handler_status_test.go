@@ -704,7 +704,7 @@ func TestStatusListsUnmetSafetyRules(t *testing.T) {
 func TestStatusNotesAMissingReceiver(t *testing.T) {
 	r := newStatusRig(t)
 	r.call("DELETE", "/notifications/pager", "").wantStatus(200)
-	if got := r.status(); !got.Ok || len(got.Problems) != 1 || got.Problems[0].Summary != "No receiver is configured" {
+	if got := r.status(); !got.Ok || len(got.Problems) != 1 || got.Problems[0].Summary != "Nobody is told of a failure" {
 		t.Errorf("want only a note, got %+v", got)
 	}
 }

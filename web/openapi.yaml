@@ -7211,6 +7211,8 @@ components:
         ramp: {$ref: '#/components/schemas/Ramp', x-go-type: '*Ramp', description: The progress of a gradual control.}
         source: {type: string, enum: [operator, drill, automation], description: 'The origin of the control. Where controls overlap, operator wins over drill and drill over automation; the newest breaks ties. A drained endpoint that is also forced down stays drained, and shares compete only with other shares.'}
         drill: {type: string, description: The ID of the drill that created the control.}
+        failover: {type: string, description: The ID of the real failover that created the control.}
+        label: {$ref: '#/components/schemas/StateLabel', x-go-type: '*StateLabel', description: 'The state of the servers that it covers, once it has started.'}
         covers: {$ref: '#/components/schemas/Coverage', x-go-type: '*Coverage', description: The endpoints that the control covers.}
         overrides: {type: array, items: {type: string}, description: The IDs of controls that this one overrides on shared endpoints.}
         overriddenBy: {type: array, items: {type: string}, description: The IDs of controls that override this one on shared endpoints.}
@@ -8602,6 +8604,7 @@ components:
         degradedSince: {type: string, format: date-time, description: 'When it began to fail its requests or lost an address, if it is degraded for that.'}
         drainedSince: {type: string, format: date-time, description: 'When its drain began, if it is drained.'}
         drainReason: {type: string, description: The reason given for that drain.}
+        label: {$ref: '#/components/schemas/StateLabel', x-go-type: '*StateLabel'}
       examples: [{"endpoint": "endpoint/web-us-east/a", "pool": "web-us-east", "region": "us-east", "measured": "down", "effective": "down", "state": "down", "checks": [{"check": "web-us-east/a@web", "monitor": "web", "verdict": {"check": "web-us-east/a@web", "status": "down", "since": 1767323045000000000, "revision": 1, "ramp": 100, "ballots": [{"vantage": "ns1", "status": "down", "error": "connection refused"}]}, "reports": [{"vantage": "ns1", "status": "down", "fresh": true, "cause": "refused", "age": "1s"}]}]}]
     AddressHealth:
       type: object
@@ -8649,6 +8652,16 @@ components:
       type: string
       enum: [up, degraded, down, drained, unknown]
       description: A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+    StateLabel:
+      type: object
+      description: A state in words that give both what the probes find and what a drain, forced state or simulated outage does. Absent where the state says it all.
+      required: [text, tone, drainedUp, drainedDown]
+      properties:
+        text: {type: string, description: 'The words, which may change between releases.'}
+        tone: {$ref: '#/components/schemas/EndpointState', description: The state to draw it with.}
+        drainedUp: {type: integer, description: The number of drained endpoints that pass their probes.}
+        drainedDown: {type: integer, description: The number of drained endpoints that are down.}
+      examples: [{"text": "down, and kept out by failover d281", "tone": "down", "drainedUp": 0, "drainedDown": 1}]
     HealthCounts:
       type: object
       description: How many endpoints are in each state.
@@ -8671,6 +8684,9 @@ components:
         state: {$ref: '#/components/schemas/EndpointState', description: 'The state of these endpoints together.'}
         poolState: {$ref: '#/components/schemas/EndpointState', description: 'The state of the whole pool. It is down or drained if it has fewer usable endpoints than `minAvailable`.'}
         regionState: {$ref: '#/components/schemas/EndpointState', description: 'The state of the whole region, over all pools.'}
+        label: {$ref: '#/components/schemas/StateLabel', x-go-type: '*StateLabel', description: 'What `state` leaves unsaid.'}
+        poolLabel: {$ref: '#/components/schemas/StateLabel', x-go-type: '*StateLabel', description: 'What `poolState` leaves unsaid.'}
+        regionLabel: {$ref: '#/components/schemas/StateLabel', x-go-type: '*StateLabel', description: 'What `regionState` leaves unsaid.'}
         unchecked: {type: integer, description: The number of unknown endpoints that have no monitor.}
         since: {type: string, format: date-time, description: The latest status change among endpoints that are not up.}
       examples: [{"pool": "web-us-east", "region": "us-east", "counts": {"up": 3, "degraded": 0, "down": 1, "drained": 0, "unknown": 0}, "state": "degraded", "poolState": "degraded", "regionState": "degraded", "unchecked": 0, "since": "2026-01-02T03:04:05Z"}]
@@ -8898,6 +8914,7 @@ components:
         address: {type: string, description: 'Its hostname, or its addresses joined by `+`.'}
         region: {type: string, description: 'Its region, which may be empty.'}
         state: {$ref: '#/components/schemas/EndpointState', description: 'The state of its endpoints together. It is `degraded` if only some of the undrained ones are down, and not `up` while a monitored one is `unknown`.'}
+        label: {$ref: '#/components/schemas/StateLabel', x-go-type: '*StateLabel'}
         why: {type: string, description: Why it is not up.}
         endpoints: {type: array, description: The IDs of its endpoints., items: {type: string}}
         services: {type: array, description: 'All services that use one of its addresses, whatever the filter.', items: {type: string}}

@@ -77,6 +77,40 @@ func (x *Suspects) Find(began time.Time, target string, services []string) Suspe
 	return Suspect{Revision: revision, Edit: edit}
 }
 
+// undoGrace is how long after an undo its first probes may still be outstanding.
+const undoGrace = 30 * time.Second
+
+// FreshUndo returns the revision that has just restored one of some pools or its monitor, after a failure that began
+// earlier. It returns 0 if there is none.
+func (x *Suspects) FreshUndo(pools []string, began, now time.Time) (undo uint64) {
+	written := map[uint64]bool{}
+	for _, name := range pools {
+		pool := x.state.Pools.Ref(name)
+		if pool == nil {
+			continue
+		}
+
+		written[pool.Rev] = true
+		for i := range pool.Spec.Endpoints {
+			monitors, _ := pool.Spec.MonitorsOf(&pool.Spec.Endpoints[i]).Names()
+			for _, monitor := range monitors {
+				if m := x.state.Monitors.Ref(monitor); m != nil {
+					written[m.Rev] = true
+				}
+			}
+		}
+	}
+
+	for number := range written {
+		r := x.find(number)
+		fresh := r.Clock > began.UnixNano() && now.UnixNano()-r.Clock < int64(undoGrace)
+		if r.Revision == number && fresh && x.isRepair(number) && r.Kind != "endpoint.expire" {
+			undo = max(undo, number)
+		}
+	}
+	return undo
+}
+
 // isRepair reports whether a revision is an undo, a rollback or the removal of a dead endpoint.
 func (x *Suspects) isRepair(revision uint64) bool {
 	r := x.find(revision)

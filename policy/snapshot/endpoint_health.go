@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/internal/grade"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // HealthView describes endpoints' health to operators, as it is at one moment.
@@ -68,6 +69,12 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 	h.Why = cmp.Or(h.Why, someDead(h.AddressHealth))
 
 	h.Controls = effect.IDs()
+	if h.Controls != nil {
+		h.Probed = v.Probed(pool, e)
+	}
+	if c := v.State.Controls.Ref(effect.Down); c != nil && wording.IsSimulated(c) {
+		h.Why = "simulated outage of drill " + c.Drill + "; its probes find it " + h.Probed
+	}
 	if effect.Drained != "" {
 		h.Effective = "drained"
 	}
@@ -77,6 +84,21 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 		h.Why = cmp.Or(h.Why, "too few nodes and agents can probe it")
 	}
 	return h
+}
+
+// Probed returns the state that an endpoint has by its probes alone, whatever the controls on it.
+func (v HealthView) Probed(pool *policy.Pool, e *policy.Endpoint) string {
+	facts := grade.Endpoint{State: v.State, Pool: pool, Spec: e}
+
+	var locallyDown map[string]bool
+	if v.Served != nil {
+		locallyDown = v.Served.LocallyDown()
+		facts.Addresses = v.Served.AddressStatuses(pool, e)
+		facts.Frozen = v.Served.Frozen()[policy.EndpointID(pool.Name, e.Name)]
+	}
+
+	facts.Status = v.State.Health(pool, e, locallyDown).Status
+	return facts.Grade()
 }
 
 // EndpointAddresses returns the addresses of an endpoint as text, or else its hostname.

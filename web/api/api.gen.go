@@ -1855,6 +1855,9 @@ type Control struct {
 	// ExpiresAt The expiry time, by the cluster's clock. Absent if it never expires.
 	ExpiresAt time.Time `json:"expiresAt,omitempty,omitzero"`
 
+	// Failover The ID of the real failover that created the control.
+	Failover string `json:"failover,omitempty,omitzero"`
+
 	// Formerly The targets that it had before such changes, unless they now stand for other servers.
 	Formerly []string `json:"formerly,omitempty,omitzero"`
 
@@ -1877,6 +1880,11 @@ type Control struct {
 
 	// Kept The percentage of its usual clients that the target keeps now. For active drains and shares only.
 	Kept *int `json:"kept,omitempty,omitzero"`
+
+	// Label A state in words that give both what the probes find and what a drain, forced state or simulated outage does. Absent where the state says it all.
+	//
+	// Examples: {"drainedDown":1,"drainedUp":0,"text":"down, and kept out by failover d281","tone":"down"}
+	Label *StateLabel `json:"label,omitempty,omitzero"`
 
 	// LiftWarnings For the drain of a real failover: what to check before lifting it, with the databases under it that claim to be a primary, lag or are down.
 	LiftWarnings []string `json:"liftWarnings,omitempty,omitzero"`
@@ -1990,6 +1998,9 @@ type ControlCreated struct {
 	// ExpiresAt The expiry time, by the cluster's clock. Absent if it never expires.
 	ExpiresAt time.Time `json:"expiresAt,omitempty,omitzero"`
 
+	// Failover The ID of the real failover that created the control.
+	Failover string `json:"failover,omitempty,omitzero"`
+
 	// Formerly The targets that it had before such changes, unless they now stand for other servers.
 	Formerly []string `json:"formerly,omitempty,omitzero"`
 
@@ -2015,6 +2026,11 @@ type ControlCreated struct {
 
 	// Kept The percentage of its usual clients that the target keeps now. For active drains and shares only.
 	Kept *int `json:"kept,omitempty,omitzero"`
+
+	// Label A state in words that give both what the probes find and what a drain, forced state or simulated outage does. Absent where the state says it all.
+	//
+	// Examples: {"drainedDown":1,"drainedUp":0,"text":"down, and kept out by failover d281","tone":"down"}
+	Label *StateLabel `json:"label,omitempty,omitzero"`
 
 	// LiftWarnings For the drain of a real failover: what to check before lifting it, with the databases under it that claim to be a primary, lag or are down.
 	LiftWarnings []string `json:"liftWarnings,omitempty,omitzero"`
@@ -3953,6 +3969,11 @@ type EndpointHealth struct {
 
 	// FailureRate The percentage of the endpoint's recent probes that failed: the median across vantages, under the monitor that finds the most. Absent if it has not been measured, or if the endpoint is down and not unreliable.
 	FailureRate *int `json:"failureRate,omitempty"`
+
+	// Label A state in words that give both what the probes find and what a drain, forced state or simulated outage does. Absent where the state says it all.
+	//
+	// Examples: {"drainedDown":1,"drainedUp":0,"text":"down, and kept out by failover d281","tone":"down"}
+	Label *StateLabel `json:"label,omitempty,omitzero"`
 
 	// Lag A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
@@ -6685,14 +6706,29 @@ type PoolHealth struct {
 	// Examples: {"degraded":0,"down":1,"drained":0,"unknown":0,"up":3}
 	Counts HealthCounts `json:"counts"`
 
+	// Label A state in words that give both what the probes find and what a drain, forced state or simulated outage does. Absent where the state says it all.
+	//
+	// Examples: {"drainedDown":1,"drainedUp":0,"text":"down, and kept out by failover d281","tone":"down"}
+	Label *StateLabel `json:"label,omitempty,omitzero"`
+
 	// Pool The pool.
 	Pool string `json:"pool"`
+
+	// PoolLabel A state in words that give both what the probes find and what a drain, forced state or simulated outage does. Absent where the state says it all.
+	//
+	// Examples: {"drainedDown":1,"drainedUp":0,"text":"down, and kept out by failover d281","tone":"down"}
+	PoolLabel *StateLabel `json:"poolLabel,omitempty,omitzero"`
 
 	// PoolState A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	PoolState EndpointState `json:"poolState,omitempty,omitzero"`
 
 	// Region The region. Empty if there is none.
 	Region string `json:"region"`
+
+	// RegionLabel A state in words that give both what the probes find and what a drain, forced state or simulated outage does. Absent where the state says it all.
+	//
+	// Examples: {"drainedDown":1,"drainedUp":0,"text":"down, and kept out by failover d281","tone":"down"}
+	RegionLabel *StateLabel `json:"regionLabel,omitempty,omitzero"`
 
 	// RegionState A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	RegionState EndpointState `json:"regionState,omitempty,omitzero"`
@@ -9076,6 +9112,11 @@ type ServerSummary struct {
 	// Examples: {"names":["logs","close"],"state":"working"}
 	Jobs *ServerJobs `json:"jobs,omitempty"`
 
+	// Label A state in words that give both what the probes find and what a drain, forced state or simulated outage does. Absent where the state says it all.
+	//
+	// Examples: {"drainedDown":1,"drainedUp":0,"text":"down, and kept out by failover d281","tone":"down"}
+	Label *StateLabel `json:"label,omitempty,omitzero"`
+
 	// Name What messages call the server, such as `192.0.2.1` or `db1 (192.0.2.1)`. It is POOL/NAME if the server has only records.
 	Name string `json:"name,omitempty,omitzero"`
 
@@ -9640,6 +9681,23 @@ type Standing struct {
 
 	// Term The timeline or epoch, which increases with each promotion. Absent if not reported.
 	Term uint64 `json:"term,omitempty,omitzero"`
+}
+
+// StateLabel A state in words that give both what the probes find and what a drain, forced state or simulated outage does. Absent where the state says it all.
+//
+// Examples: {"drainedDown":1,"drainedUp":0,"text":"down, and kept out by failover d281","tone":"down"}
+type StateLabel struct {
+	// DrainedDown The number of drained endpoints that are down.
+	DrainedDown int `json:"drainedDown"`
+
+	// DrainedUp The number of drained endpoints that pass their probes.
+	DrainedUp int `json:"drainedUp"`
+
+	// Text The words, which may change between releases.
+	Text string `json:"text"`
+
+	// Tone A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	Tone EndpointState `json:"tone"`
 }
 
 // Stats Traffic and health statistics.

@@ -20,7 +20,7 @@ func availabilityCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "availability SERVICE",
 		Short: "Show for how long a service was up or down in the last 90 days",
-		Long: `Show for how long a service was up, on a fallback, with errors, down and not known,
+		Long: `Show for how long a service was up, served elsewhere, with errors, down and not known,
 and for how long some of its clients were sent to servers that had failed.
 
 These are the probes' findings, merged from the records of all nodes. Time that no node
@@ -69,7 +69,7 @@ func printAvailability(out io.Writer, v api.Availability) {
 
 	cli.PrintTable(out, []string{"SIGN", "STATE", "TIME"}, [][]string{
 		{"=", "up", secondsText(t.Up)},
-		{"~", "on a fallback", secondsText(t.Fallback)},
+		{"~", "served elsewhere", secondsText(t.Fallback)},
 		{"!", "with errors", secondsText(t.Degraded)},
 		{"x", "down", secondsText(t.Down)},
 		{".", "not known", secondsText(t.Unknown)},

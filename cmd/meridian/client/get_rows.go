@@ -51,7 +51,9 @@ var objectColumns = map[string]resourceKind{
 				r.Name, cli.OrDash(placeText(r.Place)), cli.OrDash(r.Provider), cli.OrDash(strings.Join(r.AZs, ",")),
 			}
 		}),
-		health: endpointCounts(func(h api.PoolHealth) (string, api.EndpointState) { return h.Region, h.RegionState }),
+		health: endpointCounts(func(h api.PoolHealth) (string, api.EndpointState, *api.StateLabel) {
+			return h.Region, h.RegionState, h.RegionLabel
+		}),
 	},
 	"monitors": {
 		heading: []string{"NAME", "CHECK", "INTERVAL", "TIMEOUT", "FALL", "RISE"},
@@ -69,7 +71,9 @@ var objectColumns = map[string]resourceKind{
 			return []string{p.Name, cli.OrDash(p.Region), cli.OrDash(p.Monitor), strconv.Itoa(len(p.Endpoints)), minAvailableText(&p)}
 		}),
 		detail: printPoolEndpoints,
-		health: endpointCounts(func(h api.PoolHealth) (string, api.EndpointState) { return h.Pool, h.PoolState }),
+		health: endpointCounts(func(h api.PoolHealth) (string, api.EndpointState, *api.StateLabel) {
+			return h.Pool, h.PoolState, h.PoolLabel
+		}),
 	},
 	"services": {
 		heading: []string{"NAME", "TTL", "STEERING"},
@@ -240,7 +244,7 @@ var controlHeading = []string{"ID", "ACTION", "TARGET", "STATE", "BY", "SINCE", 
 
 // controlRow returns a control's table row, with its phase, TTL window and handovers condensed into one state.
 func controlRow(v api.Control) []string {
-	until := "lifted"
+	until := "no end"
 	if !v.ExpiresAt.IsZero() {
 		until = cli.FormatDay(v.ExpiresAt, "15:04Z")
 	}
@@ -256,6 +260,20 @@ func controlRow(v api.Control) []string {
 
 	if v.Phase != "in-force" {
 		state = string(v.Phase)
+	}
+
+	action := v.Action
+	simulated := v.Action == "force-down" && v.Drill != ""
+	if simulated {
+		action = "simulated outage"
+	}
+
+	switch label := v.Label; {
+	case label == nil, label.Tone == "drained" && v.Failover == "":
+	case simulated, state == "drained", state == "published":
+		state = label.Text
+	default:
+		state += "; " + label.Text
 	}
 
 	if v.GaveWay {
@@ -281,7 +299,7 @@ func controlRow(v api.Control) []string {
 	if len(v.Also) > 0 {
 		target += fmt.Sprintf(" (+%d)", len(v.Also))
 	}
-	return []string{v.Id, v.Action, target, state, cmp.Or(v.ActorName, v.Actor), cli.FormatDay(v.CreatedAt, "15:04Z"), until, v.Reason}
+	return []string{v.Id, action, target, state, cmp.Or(v.ActorName, v.Actor), cli.FormatDay(v.CreatedAt, "15:04Z"), until, v.Reason}
 }
 
 // ruleRequirementsText lists what a safety rule requires.

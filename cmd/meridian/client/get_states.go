@@ -44,20 +44,23 @@ func serviceHealth(ctx context.Context, conn *cli.Connection) (func(json.RawMess
 		if json.Unmarshal(item, &s) != nil {
 			return "unknown"
 		}
+		if report.ByService[s.ID()] == "fallback" {
+			return "served elsewhere"
+		}
 		return cmp.Or(report.ByService[s.ID()], "unknown")
 	}, err
 }
 
-// endpointCounts returns the healthColumn of pools or regions. owner returns the name and state of the one that a
+// endpointCounts returns the healthColumn of pools or regions. owner returns the name, state and label of the one that a
 // group counts towards.
-func endpointCounts(owner func(api.PoolHealth) (string, api.EndpointState)) healthColumn {
+func endpointCounts(owner func(api.PoolHealth) (string, api.EndpointState, *api.StateLabel)) healthColumn {
 	return func(ctx context.Context, conn *cli.Connection) (func(json.RawMessage) string, error) {
 		list, _, err := cli.Decode[api.PoolHealthList](cli.ReadResponse(conn.ListPoolHealth(ctx)))
 		sums := map[string]api.PoolHealth{}
 		for _, group := range list.Items {
-			name, state := owner(group)
+			name, state, label := owner(group)
 			sum := sums[name]
-			sum.State = state
+			sum.State, sum.Label = state, label
 			sum.Counts.Up += group.Counts.Up
 			sum.Counts.Degraded += group.Counts.Degraded
 			sum.Counts.Down += group.Counts.Down
@@ -77,6 +80,14 @@ func endpointCounts(owner func(api.PoolHealth) (string, api.EndpointState)) heal
 	}
 }
 
+// stateText returns a state in the words of its label, which is nil if the state says it all or the node is older.
+func stateText(state api.EndpointState, label *api.StateLabel) string {
+	if label != nil {
+		return label.Text
+	}
+	return string(state)
+}
+
 // endpointCountsText returns the state of a pool or region, with a count if its endpoints differ from it.
 func endpointCountsText(h api.PoolHealth) string {
 	n := h.Counts
@@ -93,6 +104,10 @@ func endpointCountsText(h api.PoolHealth) string {
 		return "-"
 	case all == h.Unchecked:
 		return "unmonitored"
+	case h.Label != nil && h.Label.Text != string(h.State):
+		return h.Label.Text
+	case h.Label != nil && all == n.Drained:
+		return fmt.Sprintf("%s (%d of %d up)", h.State, h.Label.DrainedUp, all)
 	case h.State == "":
 		return fmt.Sprintf("%d of %d up", n.Up, all)
 	case all == byState[h.State]:

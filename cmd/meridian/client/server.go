@@ -102,7 +102,7 @@ func printServers(w io.Writer, servers []api.ServerSummary) {
 	var rows [][]string
 	var owners []string
 	for _, s := range servers {
-		row := []string{s.Address, cli.OrDash(s.Region), string(s.State), cli.OrDash(cli.ShortList(s.Services)), cli.OrDash(s.Why)}
+		row := []string{s.Address, cli.OrDash(s.Region), stateText(s.State, s.Label), cli.OrDash(cli.ShortList(s.Services)), cli.OrDash(s.Why)}
 		if hasJobs {
 			row = append(row, jobsText(s.Jobs))
 		}

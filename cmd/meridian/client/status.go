@@ -135,7 +135,7 @@ func serviceCountsText(n api.StatusServices) string {
 	for _, c := range []struct {
 		count int
 		state string
-	}{{n.Down, "down"}, {n.Degraded, "with errors"}, {n.OnFallback, "on a fallback"}, {n.Unknown, "unknown"}, {n.Unmonitored, "not monitored"}, {n.Up, "up"}} {
+	}{{n.Down, "down"}, {n.Degraded, "with errors"}, {n.OnFallback, "served elsewhere"}, {n.Unknown, "unknown"}, {n.Unmonitored, "not monitored"}, {n.Up, "up"}} {
 		if c.count > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", c.count, c.state))
 		}
@@ -149,7 +149,11 @@ func serviceCountsText(n api.StatusServices) string {
 
 // printWork prints the running drains and drills, and counts those that are left out.
 func printWork(w io.Writer, work []api.StatusWork, more int) {
-	if len(work) == 0 {
+	switch {
+	case len(work) == 0 && more > 0:
+		fmt.Fprintf(w, "Running   only %s of servers that are long gone (meridian get drains)\n", cli.CountText(more, "drain"))
+		return
+	case len(work) == 0:
 		fmt.Fprintln(w, "Running   no drains or drills")
 		return
 	}

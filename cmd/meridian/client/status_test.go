@@ -47,14 +47,14 @@ func TestStatusThroughAnIncident(t *testing.T) {
 		"meridian get health web-us-east/a\n", addr+"/docs/operate/troubleshooting#a-region-is-down")
 	wantOutput(t, addr, "status -o json", 2, `"ok": false`)
 	wantOutput(t, addr, "cluster check", 0, "note: us-east is down; its clients are sent to eu-central (see meridian status)")
-	wantOutput(t, addr, "get services", 0, "  HEALTH\n", "  fallback\n")
+	wantOutput(t, addr, "get services", 0, "  HEALTH\n", "  served elsewhere\n")
 	wantOutput(t, addr, "get regions", 0, "  up\n", "  down\n")
 	wantOutput(t, addr, "get health --search 192.0.2.12", 0, "ADDRESS\nweb-us-east/b", "  192.0.2.12\n")
 	wantOutput(t, addr, "get health web-us-east/a", 0, "Latest error, from ns1")
 
 	setUSEast(policy.Up)
 	wantOutput(t, addr, "drain us-east --reason kernel", 0, "Drained region/us-east")
-	wantOutput(t, addr, "status", 2, "us-east is drained; its clients are sent to eu-central", "kernel; set by bootstrap", "with no end", "meridian undrain region/us-east")
+	wantOutput(t, addr, "status", 2, "us-east is drained; its clients are sent to eu-central", "kernel; set by token bootstrap", "with no end", "meridian undrain region/us-east")
 	wantOutput(t, addr, "undrain us-east --verbose", 0, "Lifted drain of region/us-east", "ON DISK")
 	wantOutput(t, addr, "status", 0)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
@@ -50,6 +51,25 @@ func keepNamesAdvice(s *policy.State) []problem {
 		Kind: "set-up", Tone: toneUnknown, Summary: "No safety rule stops a mass deletion of names", Next: "Add one",
 		Command: "echo 'safetyRules: [{name: keep-names, maxRemoved: 20%}]' | meridian apply -f -", Manual: "/docs/change/safety#refuse-large-deletions",
 	}}}
+}
+
+// addUndos advises to wait where a change to what has failed was just undone, and the probes have yet to show it.
+func addUndos(problems []problem, s *policy.State, now time.Time) {
+	suspects := assess.SuspectsIn(s)
+	for i := range problems {
+		p := &problems[i]
+		if p.held || p.Since.IsZero() || (p.Kind != string(assess.Down) && p.Kind != "outage") {
+			continue
+		}
+
+		pools := []string{policy.PoolOf(p.sample)}
+		if p.sample == "" && len(p.Services) > 0 {
+			pools = slices.Collect(s.PoolsOf(&s.Services.Ref(p.Services[0]).Spec))
+		}
+		if undo := suspects.FreshUndo(pools, p.Since, now); undo != 0 {
+			p.Next = fmt.Sprintf("Wait; revision %d has just undone a change, and the servers are being probed again. To follow it", undo)
+		}
+	}
 }
 
 // addSuspects adds an undo after the ordinary remedy of each failure that began soon after a change to its objects.

@@ -111,6 +111,8 @@ func (v *survey) describe(f *finding) problem {
 		p.Next = cmp.Or(v.rejoinAdvice(f), p.Next)
 		if sample.Measured != policy.Down {
 			v.describeBystander(sample, &p)
+		} else {
+			p.domain = v.domainOf(f)
 		}
 		f.addSelection(&p)
 		if f.Effect == assess.NoEffect && !v.usesAny(f.Pools) {
@@ -145,6 +147,25 @@ func (v *survey) describeBystander(sample *steer.Member, p *problem) {
 		p.Cause, p.Manual = why, "/docs/traffic/health#fail-over-a-whole-region-early"
 		p.Next = "These servers pass their probes. Repair the failed ones of " + domain + ", or raise its downWhen. To see them"
 		p.Command = "meridian get health --state down"
+	}
+}
+
+// domainOf says why some members of a finding count as down with their failure domain, or returns "" if none do.
+func (v *survey) domainOf(f *finding) (why string) {
+	for _, m := range f.Members {
+		if domain, _, _ := strings.Cut(m.Why, " "); m.Measured != policy.Down {
+			why = max(why, v.snap.DownDomain(domain)) // the members have no order
+		}
+	}
+	return why
+}
+
+// addDomains names downWhen after the errors of the probes, where it has taken out servers that work.
+func addDomains(problems []problem) {
+	for i := range problems {
+		if p := &problems[i]; p.domain != "" {
+			p.Cause = strings.TrimPrefix(p.Cause+"; "+p.domain, "; ")
+		}
 	}
 }
 

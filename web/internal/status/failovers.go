@@ -16,7 +16,7 @@ import (
 func failoverWork(s *policy.State, r *policy.Drill) api.StatusWork {
 	return api.StatusWork{
 		Kind: "failover", Id: r.ID, Summary: failoverSummary(r), Since: clockTime(r.CreatedAt),
-		Detail: r.Reason + "; started by " + wording.Actor(s, r.Actor), Command: "meridian failover abort " + r.ID,
+		Detail: r.Reason + "; started by " + actorName(s, r.Actor), Command: "meridian failover abort " + r.ID,
 		Stall: strings.Join(drill.Stalls(r), ". "),
 	}
 }
@@ -36,6 +36,31 @@ func (v *survey) describePaused(f assess.Finding) problem {
 	p.Command = strings.ReplaceAll(f.Code.Kind().Command, "{name}", r.ID)
 	p.held = true // no change to the configuration caused it
 	return p
+}
+
+// addFailovers corrects the advice for failed servers that a real failover is taking out. Their clients will not return
+// by themselves.
+func addFailovers(problems []problem, s *policy.State) {
+	for _, r := range s.Drills.Refs {
+		if !r.Real || r.Ended() {
+			continue
+		}
+
+		covered := map[string]bool{}
+		for _, target := range r.Plan.Targets() {
+			t, _ := policy.ParseTarget(target) // it was valid in the plan
+			for _, id := range s.EndpointsOf(t) {
+				covered[id] = true
+			}
+		}
+
+		for i := range problems {
+			if p := &problems[i]; covered[p.sample] && strings.Contains(p.Next, "clients return by themselves") {
+				p.Next = failoverSummary(r) + ". Once it has drained these servers, clients return only when you undrain them. To follow it"
+				p.Command, p.Manual = "meridian failover show "+r.ID, "/docs/operate/failover#return-the-clients"
+			}
+		}
+	}
 }
 
 // addPlans names the stored plan for each failure that affects users, unless a worse one has named it.

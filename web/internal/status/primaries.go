@@ -47,7 +47,7 @@ func (v *survey) primaryProblems() (list []problem) {
 		case len(primary.Rivals) > 0:
 			list = append(list, v.describeConflict(pool, primary, writers))
 		case isOutage: // serviceProblems has a line for it
-		case lost && handover.Phase != policy.HandoverSwitching:
+		case lost && (handover.Phase != policy.HandoverSwitching || v.isDead(pool, handover.From)):
 			list = append(list, v.describeVacancy(pool, primary, writers))
 		case handover.Problem != "" || handover.Phase == policy.HandoverWaiting:
 			if sent := v.assessment.Writers(pool); !sent.Moved(handover) {
@@ -57,6 +57,16 @@ func (v *survey) primaryProblems() (list []problem) {
 	}
 
 	return list
+}
+
+// isDead reports whether a database server is down and tells no role, unlike one that a switchover has demoted.
+func (v *survey) isDead(pool, name string) bool {
+	s := v.snap.State
+	for spec, e := range s.EndpointsNamed(policy.EndpointID(pool, name)) {
+		st := s.ReplicationStatusOf(spec, e)
+		return s.Health(spec, e, nil).Status == policy.Down && (st == nil || st.Role == "")
+	}
+	return false
 }
 
 // newPrimaryProblem returns the parts that all lines about a pool's primary share. since is a reading of the state's
@@ -169,7 +179,7 @@ func (v *survey) describeHandover(pool string, h policy.Handover, sent assess.Wr
 	}
 
 	p.Cause = cmp.Or(wording.WithTokenNames(v.snap.State, h.Problem), "no other server has been promoted")
-	p.Next = "Switch the primary over by hand, or lift the drain. To follow it"
+	p.Next = "Switch the primary over by hand, or undrain it. To follow it"
 	p.Manual = manualHandover
 	return p
 }

@@ -14,7 +14,7 @@ func (from Sources) receiverProblems() (list []problem) {
 		return nil
 	default:
 		return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
-			Kind: "set-up", Tone: toneUnknown, Summary: "No receiver is configured", Cause: "Meridian tells nobody of a failure",
+			Kind: "set-up", Tone: toneUnknown, Summary: "Nobody is told of a failure", Cause: "no email, chat or pager is set up",
 			Next: "Add one, unless you alert on the metrics", Command: "meridian notify add --help", Manual: manualReceivers,
 		}}}
 	}
@@ -34,7 +34,7 @@ func (from Sources) receiverProblems() (list []problem) {
 
 		list = append(list, problem{rank: rankWarning, StatusProblem: api.StatusProblem{
 			Kind: "notification", Tone: toneDegraded, Summary: "Notifications to " + r.Name + " are failing", Cause: r.Failing,
-			Next: "Repair the receiver, and then send it a test", Command: "meridian notify test " + wording.ShellQuote(r.Name), Manual: manualDelivery,
+			Next: "Repair the cause, and then send a test", Command: "meridian notify test " + wording.ShellQuote(r.Name), Manual: manualDelivery,
 		}})
 	}
 	return list

@@ -2,7 +2,8 @@
 // why, where the clients went, and what to do next. It builds the response of GET /status.
 //
 // Package assess makes the judgements. Start at report.go. survey.go arranges the assessment, and controls.go words it
-// for a drain. Each of the other files puts the problems of one subject into words.
+// for a drain. labels.go words the states of servers under controls, for the API's lists too. Each of the other files
+// puts the problems of one subject into words.
 package status
 
 import (
@@ -56,6 +57,7 @@ type problem struct {
 	api.StatusProblem
 	rank   rank
 	sample string    // an endpoint whose probes tell the cause
+	domain string    // why endpoints that pass their probes count as down with it
 	held   bool      // lifting a control would end it
 	began  time.Time // of the first service's outage, if Since cannot speak for all
 }
@@ -121,6 +123,9 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 			v.addressProblems(), v.connectionProblems(from.WindowClosed), awaitRules())
 		sortProblems(problems)
 		addCauses(problems[:min(len(problems), maxListed)], from)
+		addDomains(problems[:min(len(problems), maxListed)])
+		addUndos(problems[:min(len(problems), maxListed)], from.State, from.Clock)
+		addFailovers(problems[:min(len(problems), maxListed)], from.State)
 		addSuspects(problems[:min(len(problems), maxListed)], from.State)
 		addPlans(problems[:min(len(problems), maxListed)], from.State)
 	}
@@ -161,9 +166,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 	}
 	report.MoreProblems = len(problems) - len(report.Problems)
 
-	work := runningWork(from.State, from.Snapshot, from.Clock, from.Now)
-	report.Work = work[:min(len(work), maxListed)]
-	report.MoreWork = len(work) - len(report.Work)
+	report.Work, report.MoreWork = runningWork(from.State, from.Snapshot, from.Clock, from.Now)
 	return report
 }
 

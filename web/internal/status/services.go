@@ -81,7 +81,7 @@ func (v *survey) describeOutage(o *assess.Outage, p *problem) {
 	switch errors := v.probeErrors(p.Services); {
 	case errors == "":
 	case len(o.Detail.Holding) > 0:
-		p.Cause = controlSummary(v.snap.State, o.Detail.Holding[0]) + ", and other servers fail: " + errors
+		p.Cause = controlSummary(v.labels, o.Detail.Holding[0]) + ", and other servers fail: " + errors
 	case o.Code == assess.InPanic, o.Code == assess.NoAnswer:
 		p.Cause = errors + "; " + p.Cause
 	default:

@@ -17,6 +17,7 @@ type survey struct {
 	wall    time.Time
 	logs    assess.Logs
 	servers wording.Servers
+	labels  *Labeler
 
 	assessment *assess.Assessment
 	causes     []*assess.Cause
@@ -37,7 +38,7 @@ func (r *Reporter) survey(snap *snapshot.Snapshot, now time.Time, logs assess.Lo
 	a := assess.WithLogs(snap, now.UnixNano(), logs)
 	states, causes := cmp.Or(r.Shared, &r.tracer).Trace(a)
 	v := &survey{
-		snap: snap, now: now, logs: logs, assessment: a, servers: wording.ServersOf(snap.State),
+		snap: snap, now: now, logs: logs, assessment: a, servers: wording.ServersOf(snap.State), labels: NewLabeler(snap.State, snap),
 		causes: causes, findings: a.Findings(), counts: api.StatusServices{All: len(states)},
 		failing: map[assess.Code]nameList{}, outages: map[string]*assess.Outage{},
 		conflicts: map[string]*nameList{}, stranded: map[string]nameList{},

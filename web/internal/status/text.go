@@ -92,6 +92,14 @@ func roughly(d time.Duration) string {
 // countOf formats a part of a whole, such as "2 of 5 services".
 func countOf(n, all int, noun string) string { return fmt.Sprintf("%d of %s", n, count(all, noun)) }
 
+// actorName names who did something. The first token's name would read like a person's, so it is called a token.
+func actorName(s *policy.State, actor string) string {
+	if s.TokenName(actor) == policy.FirstTokenName {
+		return "token " + policy.FirstTokenName
+	}
+	return wording.Actor(s, actor)
+}
+
 // targetName returns a target as the subject of a sentence, such as "us-east" or "Pool web".
 func targetName(servers wording.Servers, target string) string {
 	kind, name, _ := strings.Cut(target, "/")

@@ -15,36 +15,41 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// runningWork lists the drills that have not ended, and then the controls, oldest first. It leaves out those whose
-// machines are long gone. snap may be nil.
-func runningWork(s *policy.State, snap *snapshot.Snapshot, now, wall time.Time) []api.StatusWork {
-	list := []api.StatusWork{}
+// runningWork lists the drills that have not ended, and then the controls, oldest first. more counts those beyond
+// maxListed, and those whose machines are long gone. snap may be nil.
+func runningWork(s *policy.State, snap *snapshot.Snapshot, now, wall time.Time) (list []api.StatusWork, more int) {
+	list = []api.StatusWork{}
 	for _, d := range s.Drills.Refs {
 		if !d.Ended() && d.Real {
 			list = append(list, failoverWork(s, d))
 		} else if !d.Ended() {
 			list = append(list, api.StatusWork{
 				Kind: "drill", Id: d.ID, Summary: fmt.Sprintf("Drill %s (%s) %s", d.ID, d.Plan.Name, wording.DrillPhase(d.Phase)),
-				Detail: "started by " + wording.Actor(s, d.Actor), Since: clockTime(d.CreatedAt), Command: "meridian drill abort " + d.ID,
+				Detail: "started by " + actorName(s, d.Actor), Since: clockTime(d.CreatedAt), Command: "meridian drill abort " + d.ID,
 				Stall: strings.Join(drill.Stalls(d), ". "),
 			})
 		}
 	}
 
-	drills, overlaps := len(list), shareOverlaps(s)
-	for _, c := range s.Controls.Refs {
-		if s.MachineIsLongGone(c, now.UnixNano()) {
-			continue
-		}
+	all := len(list) + s.Controls.Len()
+	list = list[:min(len(list), maxListed)]
 
+	var controls []*policy.Control
+	for _, c := range s.Controls.Refs {
+		if !s.MachineIsLongGone(c, now.UnixNano()) {
+			controls = append(controls, c)
+		}
+	}
+	slices.SortStableFunc(controls, func(a, b *policy.Control) int { return cmp.Compare(a.Since(), b.Since()) })
+
+	labels, overlaps := NewLabeler(s, snap), shareOverlaps(s)
+	for _, c := range controls[:min(len(controls), maxListed-len(list))] {
 		list = append(list, api.StatusWork{
-			Kind: string(c.Action), Id: c.ID, Target: c.Target, Summary: workSummary(s, snap, c, overlaps[c.ID]), Detail: controlDetail(s, c, now, wall),
+			Kind: string(c.Action), Id: c.ID, Target: c.Target, Summary: workSummary(labels, c, overlaps[c.ID]), Detail: controlDetail(s, c, now, wall),
 			Since: clockTime(c.Since()), ExpiresAt: clockTime(c.ExpiresAt), Command: liftCommand(c),
 		})
 	}
-
-	slices.SortStableFunc(list[drills:], func(a, b api.StatusWork) int { return a.Since.Compare(b.Since) })
-	return list
+	return list, all - len(list)
 }
 
 // shareOverlaps returns the overlaps of the controls if there are several shares. Finding them visits every endpoint.
@@ -63,12 +68,13 @@ func shareOverlaps(s *policy.State) map[string]policy.ControlOverlap {
 }
 
 // workSummary is like controlSummary, but says so if a share or a step does not have its effect.
-func workSummary(s *policy.State, snap *snapshot.Snapshot, c *policy.Control, overlap policy.ControlOverlap) string {
-	if why, _ := Ineffective(snap, c); why != "" {
+func workSummary(l *Labeler, c *policy.Control, overlap policy.ControlOverlap) string {
+	s := l.view.State
+	if why, _ := Ineffective(l.view.Served, c); why != "" {
 		return fmt.Sprintf("%s is meant to keep %d%% of its clients, but %s", targetName(wording.ServersOf(s), c.Target), c.KeptPercent(), why)
 	}
 	if c.Action != policy.Share || len(overlap.OverriddenBy) == 0 {
-		return controlSummary(s, c)
+		return controlSummary(l, c)
 	}
 
 	for _, id := range overlap.OverriddenBy {
@@ -76,14 +82,21 @@ func workSummary(s *policy.State, snap *snapshot.Snapshot, c *policy.Control, ov
 			return fmt.Sprintf("%s has a share of %d%% without effect, because %s overrides it", targetName(wording.ServersOf(s), c.Target), c.KeptPercent(), id)
 		}
 	}
-	return controlSummary(s, c) + ", except where overridden by " + strings.Join(overlap.OverriddenBy, ", ")
+	return controlSummary(l, c) + ", except where overridden by " + strings.Join(overlap.OverriddenBy, ", ")
 }
 
-// controlSummary says what a control does to its target, such as "us-east is drained".
-func controlSummary(s *policy.State, c *policy.Control) string {
+// controlSummary says what a control does to its target, and whether that is down, such as "us-east is drained".
+func controlSummary(l *Labeler, c *policy.Control) string {
+	s := l.view.State
 	subject := targetName(wording.ServersOf(s), c.Target)
 	if len(c.Also) > 0 {
 		subject += " (with " + count(len(c.Also), "other target") + ")"
+	}
+
+	label := l.Control(c, s.CoveredEndpoints(c.Selection()))
+	drained := drainedWord
+	if label != nil && (label.Tone != toneDrained || l.Failover(c.ID) != "") {
+		drained = label.Text
 	}
 
 	switch {
@@ -91,10 +104,12 @@ func controlSummary(s *policy.State, c *policy.Control) string {
 		return fmt.Sprintf("%s had a %s planned, which was refused", subject, c.Action)
 	case !c.Active():
 		return fmt.Sprintf("%s has a %s planned", subject, c.Action)
+	case wording.IsSimulated(c):
+		return subject + " has a simulated outage"
+	case label != nil && (c.Action == policy.ForceUp || c.Action == policy.ForceDown || c.KeptPercent() > 0):
+		return subject + " is " + label.Text
 	case c.Action == policy.ForceUp:
 		return subject + " is forced up"
-	case c.Outage != nil:
-		return subject + " has a simulated outage"
 	case c.Action == policy.ForceDown:
 		return subject + " is forced down"
 	case c.Action == policy.Share && c.KeptPercent() == 100:
@@ -102,13 +117,13 @@ func controlSummary(s *policy.State, c *policy.Control) string {
 	case c.KeptPercent() > 0:
 		return fmt.Sprintf("%s is limited to %d%% of its clients", subject, c.KeptPercent())
 	case c.AwaitsDestination:
-		return subject + " is drained, but keeps the clients that have nowhere else to go"
+		return subject + " is " + drained + ", but keeps the clients that have nowhere else to go"
 	case c.Binding != nil && c.Binding.GoneAt != 0:
 		return subject + " has left its pool, and stays drained if it returns"
 	case c.Local():
-		return subject + " is drained on this node only"
+		return subject + " is " + drained + " on this node only"
 	}
-	return subject + " is drained"
+	return subject + " is " + drained
 }
 
 // controlDetail says who made a control, when and why, and when it ends. now is by the cluster's clock, and wall by
@@ -123,7 +138,7 @@ func controlDetail(s *policy.State, c *policy.Control, now, wall time.Time) stri
 		return fmt.Sprintf("%s; began %s ago", c.Reason, age)
 	}
 
-	text := fmt.Sprintf("set by %s %s ago", wording.Actor(s, c.Actor), age)
+	text := fmt.Sprintf("set by %s %s ago", actorName(s, c.Actor), age)
 	if c.Reason != "" {
 		text = c.Reason + "; " + text
 	}
@@ -153,7 +168,7 @@ func liftCommand(c *policy.Control) string {
 func (v *survey) describeControl(f *finding, p *problem) {
 	c := v.snap.State.Controls.Ref(f.Control)
 	p.Control, p.Target = c.ID, c.Target
-	p.Summary = controlSummary(v.snap.State, c) + "; " + f.outcome(false)
+	p.Summary = controlSummary(v.labels, c) + "; " + f.outcome(false)
 	p.Cause = controlDetail(v.snap.State, c, v.now, v.wall)
 	p.Since = clockTime(c.Since())
 	p.Command, p.Manual = liftCommand(c), manualDrain
@@ -193,6 +208,9 @@ func (v *survey) describeControl(f *finding, p *problem) {
 	p.warnOfReturn(v.snap.State, c)
 	if f.Effect != assess.ServesErrors {
 		p.Tone = toneDrained
+	}
+	if label := v.labels.Control(c, v.snap.State.CoveredEndpoints(c.Selection())); label != nil && label.Tone != toneDrained {
+		p.Tone = label.Tone
 	}
 }
 

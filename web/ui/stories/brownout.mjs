@@ -25,7 +25,7 @@ export default {
     })
     await s.step("the service's bar leads to its incidents, which say where a country's clients went", async () => {
       await s.go(page, '/services/www.example.com', 'www.example.com')
-      await s.sees(page.getByRole('img', { name: /^The last 90 days: .*on a fallback/ }))
+      await s.sees(page.getByRole('img', { name: /^The last 90 days: .*served elsewhere/ }))
       await s.sees(page.getByRole('link', { name: 'a (127.0.3.1)' })) // the endpoints push the panel down
       await s.sees(page.locator('dt:text-is("Clients sent to a failed pool") + dd b', { hasText: /^[1-9]/ }))
       await s.look(page, 'availability')

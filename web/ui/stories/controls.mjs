@@ -28,9 +28,13 @@ export default {
       return (await controls()).at(-1)
     }
     const lift = async (fill) => {
-      await s.confirm(page, page.getByRole('table', { name: 'Drains' }).getByRole('button', { name: 'Lift' }), {
-        fill,
-      })
+      await s.confirm(
+        page,
+        page.getByRole('table', { name: 'Drains' }).getByRole('button', { name: /^(Undrain|Lift)/ }),
+        {
+          fill,
+        },
+      )
       await s.sees(page.getByText('Nothing is drained'))
     }
     await s.step('a reason and Enter drain, and the drain does not lift itself', async () => {
@@ -48,12 +52,16 @@ export default {
     })
     await s.step('clients return gradually', async () => {
       await s.go(page, '/controls', 'Drains')
-      await s.confirm(page, page.getByRole('table', { name: 'Drains' }).getByRole('button', { name: 'Lift' }), {
-        async fill(box) {
-          await f.select('Return clients', 'Gradually', box)
-          await s.look(page, 'gradual lift')
+      await s.confirm(
+        page,
+        page.getByRole('table', { name: 'Drains' }).getByRole('button', { name: /^(Undrain|Lift)/ }),
+        {
+          async fill(box) {
+            await f.select('Return clients', 'Gradually', box)
+            await s.look(page, 'gradual lift')
+          },
         },
-      })
+      )
       const [returning] = await controls()
       assert.equal(returning.phase, 'returning')
       await s.put('DELETE', `/controls/${returning.id}`)
@@ -78,8 +86,8 @@ export default {
       await s.go(page, `/controls/${id}`)
       await s.sees(page.getByText(/still answers DNS queries there, on node ns1/))
       await s.go(page, '/edit/pool/web-us-east')
-      await s.sees(page.getByRole('button', { name: 'Lift', exact: true }))
-      await s.sees(page.getByRole('listitem', { name: 'Server 1' }).getByRole('button', { name: /^Lift/ }))
+      await s.sees(page.getByRole('button', { name: 'Undrain', exact: true }))
+      await s.sees(page.getByRole('listitem', { name: 'Server 1' }).getByRole('button', { name: /^Undrain/ }))
       await s.go(page, '/controls', 'Drains')
       await lift()
     })
@@ -103,7 +111,7 @@ export default {
       const start = new Date(Date.now() + 86_400_000).toISOString().slice(0, 16)
       await f.select('Start', 'At a time', box)
       await f.fill({ 'Start time (UTC)': start }, box)
-      await f.select('Lift automatically', 'After 2 h', box)
+      await f.select('End automatically', 'After 2 h', box)
       await s.look(page, 'scheduled drain')
       const { phase, startsAt, expiresAt } = await finish(box)
       assert.equal(phase, 'planned')

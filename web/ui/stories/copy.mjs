@@ -62,7 +62,7 @@ export default {
       await page.keyboard.press('Escape')
       const { body } = await s.put('GET', '/controls')
       if (body.items.length !== 1 || body.items[0].reason !== "it's $HOME") throw new Error(JSON.stringify(body.items))
-      const lift = await s.open(page, 'Lift')
+      const lift = await s.open(page, 'Undrain')
       await lift.getByLabel('Reason').fill('"done"')
       run(await copied(lift.getByRole('button', { name: 'Copy as' }), 'command line'))
       const after = (await s.put('GET', '/controls')).body.items

@@ -12,6 +12,29 @@ async function addPlan(s, working) {
   await s.put('PUT', '/drill-plans/leave-us', { name: 'leave-us', steps })
 }
 
+/** Checks on every page that the dead region is both down and kept out, and returns to the run. */
+async function showsBothFacts(s, page) {
+  const run = new URL(page.url()).pathname
+  const words = `down, and kept out by failover ${run.split('/').at(-1)}`
+  const pages = {
+    overview: '/',
+    health: '/health?state=down',
+    drains: '/controls',
+    regions: '/regions',
+    pools: '/pools',
+    service: '/services/www.example.com',
+    server: '/health/web-us-east/a',
+  }
+
+  for (const [name, path] of Object.entries(pages)) {
+    await s.go(page, path)
+    await s.sees(page.locator('main').getByText(words).first())
+    assert.doesNotMatch(await page.locator('main').innerText(), /Planned work|Safe to power off|Down \(0\)/)
+    await s.look(page, `dead region, ${name}`)
+  }
+  await s.go(page, run)
+}
+
 export default {
   title: 'a real failover pauses at failed steps, and its drain outlasts it',
   variants: true,
@@ -59,10 +82,13 @@ export default {
       await s.look(page, 'aborted')
       assert.deepEqual(await drained(), ['region/us-east'])
 
-      await s.confirm(page, 'Lift', {
+      await showsBothFacts(s, page)
+
+      await s.confirm(page, 'Undrain', {
         reason: 'the data is current again',
         async fill(box) {
           await s.sees(box.getByText('so its data may be stale'))
+          await s.sees(box.getByText(/^It is down, and kept out by failover/))
           await s.look(page, 'lift')
         },
       })

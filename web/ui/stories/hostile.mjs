@@ -100,7 +100,7 @@ export default {
     }
     if (shown < 12) s.find(`only ${shown} pages showed a text as it is`)
     await s.step('nothing runs in boxes and hints', async () => {
-      for (const [path, open] of [['/services/www.example.com', /^Lift/], ['/zones/example.com', /^Edit hostile/], ['/access?tab=users', /^Edit\b/], ['/notifications', /^Edit\b/], ['/access?tab=sign-on', /^Edit\b/], ['/drills/plans/hostile', /^Delete\b/]]) {
+      for (const [path, open] of [['/services/www.example.com', /^Undrain/], ['/zones/example.com', /^Edit hostile/], ['/access?tab=users', /^Edit\b/], ['/notifications', /^Edit\b/], ['/access?tab=sign-on', /^Edit\b/], ['/drills/plans/hostile', /^Delete\b/]]) {
         await page.goto(path)
         await settled(s, page)
         const b = page.getByRole('button', { name: open }).first()

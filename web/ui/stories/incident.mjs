@@ -62,9 +62,9 @@ export default {
       await s.sees(users.getByText('INC-1, repair; set by'))
       await s.look(page, 'forgotten drain')
       await s.go(page, '/services', 'Services')
-      await s.sees(page.getByRole('table', { name: 'Services' }).getByText('on a fallback'))
+      await s.sees(page.getByRole('table', { name: 'Services' }).getByText('served elsewhere'))
       await s.go(page, '/', 'Overview')
-      await s.confirm(page, users.getByRole('button', { name: 'Lift' }))
+      await s.confirm(page, users.getByRole('button', { name: 'Undrain' }))
       await headline('Your service is up', 60_000)
     })
     await s.step('recent changes say what changed', async () => {

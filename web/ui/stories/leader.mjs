@@ -41,8 +41,8 @@ export default {
       await s.confirm(page, row.getByRole('button', { name: 'Drain' }), { reason: 'in the middle of it' })
       await s.sees(page.locator('.countdown', { hasText: 'Not safe to power off' }).filter({ hasText: `Cannot reach node ${leader.name}` }))
       await s.look(page, 'a drain with a node missing')
-      await s.sees(row.getByRole('button', { name: 'Lift' }))
-      await s.confirm(page, row.getByRole('button', { name: 'Lift' }))
+      await s.sees(row.getByRole('button', { name: 'Undrain' }))
+      await s.confirm(page, row.getByRole('button', { name: 'Undrain' }))
       await s.sees(row.getByRole('button', { name: 'Drain' }))
     })
     await s.step('a node that is dead cannot be confused: taking it out asks for its name, and is cancelled here', async () => {
@@ -90,7 +90,7 @@ export default {
       await s.gone(page.locator('.stale'), 120_000)
       await s.sees(page.locator('.clusterstate', { hasText: '3/3' }), 60_000)
       await s.confirm(page, row.getByRole('button', { name: 'Drain' }), { reason: 'now it works' })
-      await s.sees(row.getByRole('button', { name: 'Lift' }))
+      await s.sees(row.getByRole('button', { name: 'Undrain' }))
     })
   },
 }

@@ -60,7 +60,7 @@ export default {
       const [drain, ...others] = (await f.stored('/controls')).items
       assert.deepEqual([drain.target, drain.covers.count, others], ['address/a.example.com', 2, []])
 
-      await s.confirm(page, 'Lift')
+      await s.confirm(page, 'Undrain')
       await s.until('it is lifted', async () => assert.deepEqual((await f.stored('/controls')).items, []))
     })
     await s.step('the forms take removeAfter and secret headers', async () => {

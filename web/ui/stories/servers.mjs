@@ -97,7 +97,7 @@ async function tell(s) {
     assert.equal((await server(2)).state, 'drained')
 
     await overtake('/controls/c*', deregister)
-    await s.confirm(page, row(2).getByRole('button', { name: 'Lift' }))
+    await s.confirm(page, row(2).getByRole('button', { name: 'Undrain' }))
   })
   await s.step('a drain whose preview has changed is shown again', async () => {
     await s.open(page, row(2).getByRole('button', { name: 'Drain' }))
@@ -110,7 +110,7 @@ async function tell(s) {
     await s.sees(box.getByText('Someone changed this'))
     await f.button('Cancel').click()
     await s.gone(box)
-    await s.confirm(page, row(5).getByRole('button', { name: 'Lift' }))
+    await s.confirm(page, row(5).getByRole('button', { name: 'Undrain' }))
   })
   await s.step('remove one server here, and another everywhere', async () => {
     await s.confirm(page, `Remove ${ip(2)}`)

@@ -68,13 +68,13 @@ export default {
       await s.sees(page.getByRole('link', { name: 'Templates' }))
     })
 
-    await s.step('a drain covers the machine, and Lift says what it ends', async () => {
+    await s.step('a drain covers the machine, and Undrain says what it ends', async () => {
       await s.confirm(page, button(/^Drain server 127/), { reason: 'new disk', fill: () => read('drain dialog') })
       const [drain, ...others] = await drains()
       assert.deepEqual([drain.target, others], ['address/127.0.1.1', []])
 
       await visit('drained', `/controls/${drain.id}`)
-      await s.confirm(page, button('Lift the drain on server 127.0.1.1'), {
+      await s.confirm(page, button('Undrain server 127.0.1.1'), {
         fill: async (box) => {
           for (const text of ['new disk', drain.actorName, 'for api.example.com, shop'])
             await s.sees(box.getByText(text))
@@ -93,7 +93,7 @@ export default {
       assert.equal((await drains())[0].target, 'endpoint/www-us-east/server-1')
 
       await visit('narrowed')
-      await s.confirm(page, button(/^Lift/))
+      await s.confirm(page, button(/^Undrain/))
     })
 
     await s.step('the dialogs and the palette speak of servers', async () => {

@@ -88,7 +88,7 @@ export default {
       await s.sees(page.locator('path[data-country="BR"][data-shaded]'))
       assert.equal(await page.locator('[data-broken]').count(), 0)
       await s.go(page, '/services', 'Services')
-      await state('Services', /shop/, 'on a fallback')
+      await state('Services', /shop/, 'served elsewhere')
     })
     await s.step('a service whose inside is down is down, although its outside is up', async () => {
       await service(

@@ -11,8 +11,25 @@ export const drains = (c: Control): boolean => c.action === 'drain' || (c.action
 
 const actionNames: Record<string, string> = { drain: 'Drain', share: 'Traffic limit' }
 
-/** "Drain", "Traffic limit" or "Override". */
-export const controlKind = (c: Control): string => actionNames[c.action] ?? 'Override'
+/** Whether a control is a simulated outage, which only a drill can set. */
+export const isSimulated = (c: Control): boolean => c.action === 'force-down' && !!c.drill
+
+/** "Drain", "Traffic limit", "Simulated outage" or "Forced state". */
+export const controlKind = (c: Control): string =>
+  isSimulated(c) ? 'Simulated outage' : (actionNames[c.action] ?? 'Forced state')
+
+/** The verb that ends a control, and the same with its object: "Undrain us-east". `name` is that of the target. */
+export function ending(c: Control | undefined, name: string): { verb: string; phrase: string } {
+  if (!c || c.action === 'drain') return { verb: 'Undrain', phrase: `Undrain ${name}` }
+  if (isSimulated(c)) return { verb: 'End', phrase: `End the simulated outage of ${name}` }
+  return { verb: 'Lift', phrase: `Lift the ${controlKind(c).toLowerCase()} on ${name}` }
+}
+
+/** When a control without an expiry ends. */
+export function openEnd(c: Control): string {
+  if (c.drill) return 'with the drill'
+  return c.action === 'drain' ? 'when undrained' : 'when lifted'
+}
 
 /** A control and those that were set with it on the same server. One address may not cover all of its pools. */
 export function setTogether(id: string, controls: readonly Control[], servers: Servers): Control[] {

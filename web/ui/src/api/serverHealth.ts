@@ -20,16 +20,19 @@ export function useServerHealth(enabled = true) {
   return { query, list: query.data?.body.items }
 }
 
-/** The state of a server that has several endpoints. It is undefined for any other, and until it has loaded. */
-export function useServerState(server?: Server): ServerHealth['state'] | undefined {
+/** The health of a server that has several endpoints. It is undefined for any other, and until it has loaded. */
+export function useServerState(server?: Server): ServerHealth | undefined {
   const enabled = !!server && server.endpoints.length > 1
   const query = { merged: true, brief: true, address: server?.addresses[0] }
   const { data } = useQuery({ ...get('/servers', { params: { query } }), enabled, refetchInterval: 5_000 })
 
   return enabled
-    ? data?.body.items.find((item) => item.region === server.region && item.name === server.name)?.state
+    ? data?.body.items.find((item) => item.region === server.region && item.name === server.name)
     : undefined
 }
+
+/** Whether a server passes its probes, even if it is drained. */
+const works = (s: ServerHealth) => s.state === 'up' || s.label?.drainedUp === s.endpoints.length
 
 /** Adds the number of servers to the standings of regions, whose own counts are of endpoints. A degraded one is not up. */
 export function useServerCounts(standings: Map<string, Standing>): Map<string, Standing> {
@@ -40,12 +43,12 @@ export function useServerCounts(standings: Map<string, Standing>): Map<string, S
 
   return useMemo(() => {
     const byRegion = Map.groupBy(list ?? [], (health) => health.region)
-    const counts = (own?: ServerHealth[]) => own && { all: own.length, up: own.filter((s) => s.state === 'up').length }
+    const counts = (own?: ServerHealth[]) => own && { all: own.length, up: own.filter(works).length }
 
     return new Map(
       [...standings].map(([region, s]) => [
         region,
-        { ...s, servers: oneEach ? { all: s.all, up: s.count.up } : counts(byRegion.get(region)) },
+        { ...s, servers: oneEach ? { all: s.all, up: s.count.up + s.drainedUp } : counts(byRegion.get(region)) },
       ]),
     )
   }, [standings, list, oneEach])

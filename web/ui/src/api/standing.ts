@@ -1,12 +1,16 @@
-import { type State, states } from '../shared/Status'
+import { type State, states, urgency } from '../shared/Status'
 import { parseDuration } from '../shared/Time'
 import type { Schemas } from './client'
 
 export type EndpointHealth = Schemas['EndpointHealth']
 export type PoolHealth = Schemas['PoolHealth']
 
+export type Label = Schemas['StateLabel']
+
 export interface Standing {
   state: State
+  label?: Label // the node's words, where the state would hide something
+  drainedUp: number // the drained ones that pass their probes
   up: number // including the degraded ones
   all: number
   count: Record<State, number>
@@ -27,6 +31,17 @@ function merged(list: State[]): State {
   return there.has('down') || there.has('degraded') ? 'degraded' : 'up'
 }
 
+const labelFields = { poolState: 'poolLabel', regionState: 'regionLabel', state: 'label' } as const
+
+/** The gravest label of some groups, unless one of them needs none. */
+function labelOf(groups: readonly PoolHealth[], field: StateField): Label | undefined {
+  const labels = groups.flatMap((g) => g[labelFields[field]] ?? [])
+  return labels.length === groups.length ? labels.sort((a, b) => urgency[a.tone] - urgency[b.tone])[0] : undefined
+}
+
+/** The sign of something that may have a label: a drained server that is down is drawn as down. */
+export const toneOf = (s: { state: State; label?: Label }): State => s.label?.tone ?? s.state
+
 /** How endpoints stand together, which are counted by pool and region. */
 export function standing(groups: readonly PoolHealth[], field: StateField = 'state'): Standing {
   const count: Record<State, number> = { up: 0, degraded: 0, down: 0, drained: 0, unknown: 0 }
@@ -37,13 +52,20 @@ export function standing(groups: readonly PoolHealth[], field: StateField = 'sta
   }
   const since = groups.map((g) => g.since ?? '').sort().at(-1)
   const regions = [...new Set(groups.map((g) => g.region).filter(Boolean))].sort()
-  return { state: merged(groups.map((g) => g[field] ?? g.state ?? 'unknown')), up: count.up + count.degraded, all: total(count), count, unchecked, regions, since: since || undefined }
+  const drainedUp = groups.reduce((sum, g) => sum + (g.label?.drainedUp ?? 0), 0)
+  return { label: labelOf(groups, field), drainedUp, state: merged(groups.map((g) => g[field] ?? g.state ?? 'unknown')), up: count.up + count.degraded, all: total(count), count, unchecked, regions, since: since || undefined }
 }
 
 /** The word for a standing where its state would mislead: nothing checks these endpoints. */
 export function unmonitoredWord(s: Standing): string | undefined {
   return s.all > 0 && s.unchecked === s.all ? 'not monitored' : undefined
 }
+
+/** The words for a standing, where its state would mislead or hide something. */
+export const standingWord = (s: Standing): string | undefined => unmonitoredWord(s) ?? labelWord(s)
+
+/** The words of a label, unless they only repeat the state. */
+export const labelWord = (s: { state: State; label?: Label }): string | undefined => (s.label?.text === s.state ? undefined : s.label?.text)
 
 /** How many there are in all states. */
 export function total(count: Record<State, number>): number {
@@ -69,7 +91,8 @@ export function sinceOf(e: EndpointHealth): string | undefined {
 }
 
 /** "2/3 up", or "1/3 degraded" if that is all that is wrong, because degraded endpoints count as up. */
-export function ratioText({ up, all, count: { degraded } }: Standing): string {
+export function ratioText({ up: serving, drainedUp, all, count: { degraded } }: Standing): string {
+  const up = serving + drainedUp
   return up === all && degraded > 0 ? `${degraded}/${all} degraded` : `${up.toLocaleString('en')}/${all.toLocaleString('en')} up`
 }
 

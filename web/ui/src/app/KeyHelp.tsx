@@ -5,7 +5,7 @@ import { pages } from './nav'
 /** All keys. */
 export default function KeyHelp({ opened, close }: { opened: boolean; close: () => void }) {
   const rows: [string[], string][] = [
-    [['Ctrl', 'K'], 'Search, drain or lift'], [['/'], 'Go to the list or its filter'], [['?'], 'Show these shortcuts'],
+    [['Ctrl', 'K'], 'Search, drain or undrain'], [['/'], 'Go to the list or its filter'], [['?'], 'Show these shortcuts'],
     [['↑', '↓'], 'Move between rows'], [['Enter'], 'Open a row'], [['Ctrl', 'Enter'], 'Save a form or dialog'], [['Esc'], 'Close a dialog or menu'],
     ...pages.map((p): [string[], string] => [['g', p.key], p.label]),
   ]

@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 
+import { ending } from '../api/controls'
 import { serviceName, bare } from '../api/names'
 import { get } from '../api/queries'
 import { type Server, useServers } from '../api/servers'
@@ -76,9 +77,14 @@ export function useMatches(text: string): { matches: Match[]; loading: boolean }
       ...servers.all.map((s) => drain('server', s.name, s.endpoints[0], aliasesOf(s))),
       ...(controls.data?.body.items ?? [])
         .filter((c) => !c.local)
-        .map((c) =>
-          entry('Action', `Lift ${targetText(c.target, servers)}`, `/?lift=${part(c.id)}`, { about: c.reason }),
-        ),
+        .map((c) => {
+          const name = targetText(c.target, servers)
+          const { phrase } = ending(c, name)
+          return entry('Action', phrase, `/?lift=${part(c.id)}`, {
+            about: c.label && c.label.text !== 'drained' ? c.label.text : c.reason,
+            keys: [phrase, `lift ${name}`].map(fold),
+          })
+        }),
     ],
     [regions.data, pools.data, controls.data, servers],
   )

@@ -75,7 +75,7 @@ export function ControlOptions({ plan, change, mistakes }: OptionProps) {
           }
         />
         <NativeSelect
-          label="Lift automatically"
+          label="End automatically"
           data={ends}
           value={plan.end}
           onChange={(e) => change({ end: e.currentTarget.value })}
@@ -105,7 +105,7 @@ export function ControlOptions({ plan, change, mistakes }: OptionProps) {
           {plan.end === 'other' &&
             text(
               'duration',
-              'Lift after',
+              'End after',
               'Enter how long the change should last. Meridian then undoes it automatically.',
             )}
         </SimpleGrid>

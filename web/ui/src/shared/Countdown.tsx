@@ -3,7 +3,7 @@ import { type Control, useControls } from '../api/controls'
 import { useOutOfDate } from '../api/guard'
 import { useServers } from '../api/servers'
 import { type Progress, progress } from './progress'
-import { StateIcon } from './Status'
+import { StateIcon, StatusBadge } from './Status'
 import { useNow } from './Time'
 
 const unknown: Progress = {
@@ -18,9 +18,10 @@ export function Countdown({ control, large }: { control: Control; large?: boolea
   const servers = useServers()
   const outOfDate = useOutOfDate()
   const stale = useControls().isError
-  const { state, text, detail } = outOfDate || stale ? unknown : progress(control, now)
+  const { state, text, detail, servers: trouble } = outOfDate || stale ? unknown : progress(control, now)
   return (
     <div className="countdown" data-large={large || undefined}>
+      {trouble && <StatusBadge state={trouble.tone} word={trouble.text} size={large ? 'md' : 'sm'} />}
       <b className="num" role="timer">
         <StateIcon state={state} size={large ? 18 : 13} />
         {text}

@@ -4,7 +4,7 @@ import { type ReactNode, useMemo, useState } from 'react'
 
 import { type Got, read, write } from '../api/client'
 import { serverTime } from '../api/clock'
-import { type Control, drains, controlKind, setTogether } from '../api/controls'
+import { type Control, drains, ending, setTogether } from '../api/controls'
 import { useHostnameDrains } from '../api/guard'
 import { get, useWrite } from '../api/queries'
 import { writeAsSeen } from '../api/seen'
@@ -35,7 +35,7 @@ export function DrainAction({ target, narrow, service, button }: { target: strin
   return <ControlAction label="Drain" target={target} narrow={narrow} service={service} button={button} refused={there ? 'This is already drained.' : unsafe} />
 }
 
-/** The button of a list's row: Lift if the target has a control, or if one of `covering` drains it, and otherwise Drain. */
+/** The button of a list's row: Undrain or Lift if the target has a control, or if one of `covering` drains it, and otherwise Drain. */
 export function DrainOrLift({ target, narrow, covering, service, button = { size: 'compact-xs' } }: { target: string; narrow?: boolean; covering?: string[]; service?: string; button?: ButtonProps }) {
   const controls = useQuery(get('/controls')).data?.body.items.filter((c) => !c.local)
   const addresses = useServers().of(target)?.addresses.map((a) => `address/${a}`)
@@ -92,7 +92,7 @@ export function LiftAction({ id, what, button }: { id: string; what: string; but
   const all = useQuery(get('/controls')).data?.body.items
   const controls = useMemo(() => setTogether(id, all ?? [], servers), [id, all, servers])
   const name = controls.length > 1 ? `server ${servers.name(what)}` : targetText(what, servers)
-  const kind = controls[0] ? controlKind(controls[0]).toLowerCase() : 'drain'
+  const { verb, phrase } = ending(controls[0], name)
   const [seen, setSeen] = useState<Got<Control>>()
   const [plan, setPlan] = useState<LiftPlan>({ override: [] })
   const over = durationOf(plan.over ?? '')
@@ -113,10 +113,10 @@ export function LiftAction({ id, what, button }: { id: string; what: string; but
     reread().catch(() => undefined)
   }
   return (
-    <ConfirmAction label="Lift" title={`Lift the ${kind} on ${name}?`} needs="operator" reason="optional" danger={false} button={button} incomplete={plan.over !== undefined && !over}
+    <ConfirmAction label={verb} title={`${phrase}?`} needs="operator" reason="optional" danger={false} button={button} incomplete={plan.over !== undefined && !over}
       does={controls.length > 1 ? undefined : (why) => ({
         curl: plan.override.length > 0 ? undefined : { method: 'DELETE', path: `/controls/${id}${over ? `?over=${over}` : ''}`, reason: why },
-        cli: `lift ${shell(id)}${flags('over', over)}${flags('override', ...plan.override)}${because(why)}`,
+        cli: `${verb === 'Undrain' ? 'undrain' : 'lift'} ${shell(id)}${flags('over', over)}${flags('override', ...plan.override)}${because(why)}`,
       })}
       onOpen={open} run={(reason) => lift.mutateAsync(reason)}>
       <LiftFacts controls={controls} />

@@ -2,7 +2,7 @@ import { Alert, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 
-import type { Control } from '../api/controls'
+import { type Control, isSimulated } from '../api/controls'
 import { get } from '../api/queries'
 import { useServers } from '../api/servers'
 import { Actor } from './Actor'
@@ -27,6 +27,7 @@ export default function LiftFacts({ controls }: { controls: Control[] }) {
 
   return (
     <>
+      <StillDown controls={controls} />
       <StaleData controls={controls} />
       <dl className="remedy">
         <div>
@@ -50,6 +51,19 @@ export default function LiftFacts({ controls }: { controls: Control[] }) {
         </div>
       </dl>
     </>
+  )
+}
+
+/** A warning that the servers do not work, so that their clients would return later, with nobody watching. */
+function StillDown({ controls }: { controls: Control[] }) {
+  const failing = (c: Control) => c.label && c.label.tone !== 'drained' && c.action !== 'force-up' && !isSimulated(c)
+  const label = controls.find(failing)?.label
+  if (!label) return null
+
+  return (
+    <Alert color="red" variant="light" title={`It is ${label.text}`}>
+      After this, clients return by themselves to each server as soon as it passes its health checks.
+    </Alert>
   )
 }
 

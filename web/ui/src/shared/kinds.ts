@@ -102,7 +102,7 @@ const phrases: Record<string, string> = {
 
 const controlPhrases: Record<string, string> = {
   'control.put drain': 'drained @',
-  'control.delete drain': 'lifted the drain on @',
+  'control.delete drain': 'undrained @',
   'control.put share': 'limited traffic to @',
   'control.delete share': 'lifted the traffic limit on @',
   'control.put force-up': 'forced @ up',

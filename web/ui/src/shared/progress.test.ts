@@ -78,3 +78,21 @@ test('only measurements turn a drain green', () => {
 test('time left is rounded up', () => {
   expect([-5, 1, 59_001, 3_723_000, 180_000_000].map(timeLeft)).toEqual(['0:00', '0:01', '1:00', '1:02:03', '2 d 2 h'])
 })
+
+const dead = { text: 'down, and drained', tone: 'down', drainedUp: 0, drainedDown: 1 } as const
+
+test('a drain says that its servers are down', () => {
+  expect(progress({ ...drain, label: dead }, 0).servers).toBe(dead)
+  expect(progress({ ...drain, label: { ...dead, text: 'drained', tone: 'drained' } }, 0).servers).toBeUndefined()
+})
+
+test('a real failover is never safe to power off', () => {
+  const label = { ...dead, text: 'down, and kept out by failover d281' }
+  const got = progress({ ...drain, ...judged('safe'), failover: 'd281', label } as Control, 0)
+
+  expect(got).toMatchObject({ state: 'down', text: 'Down, and kept out by failover d281' })
+})
+
+test('a simulated outage is not called forced', () => {
+  expect(progress({ ...drain, action: 'force-down', drill: 'd7' }, 0).text).toBe('Simulated outage')
+})

@@ -1,4 +1,4 @@
-import { type Control, drains } from '../api/controls'
+import { type Control, drains, isSimulated } from '../api/controls'
 import { bare } from '../api/names'
 import { some } from './number'
 import type { State } from './Status'
@@ -9,6 +9,7 @@ export interface Progress {
   state: State
   text: string
   detail?: string
+  servers?: Control['label'] // what is wrong with its servers, unless `text` says that
 }
 
 const safe = 'Safe to power off'
@@ -29,6 +30,26 @@ const keeps = (c: Control) => `${c.kept}\u00a0% of its usual traffic`
 
 /** Where a control stands at the node's time `now`. */
 export function progress(c: Control, now: number): Progress {
+  const { label } = c
+  const own = ownProgress(c, now)
+  if (!label) return own
+
+  const headline = { state: label.tone, text: label.text.charAt(0).toUpperCase() + label.text.slice(1) }
+  if (c.phase === 'in-force' && !c.outages?.length) {
+    if (isSimulated(c)) return headline
+    if (c.failover) return { ...headline, detail: blocker(c) ?? failoverDetail(c) }
+  }
+  return label.tone === 'drained' ? own : { ...own, servers: label }
+}
+
+/** A real failover is not about powering off, but about when clients may return. */
+function failoverDetail(c: Control): string {
+  const caches = c.window.state === 'drained' ? 'Cached answers have expired.' : 'Cached answers have yet to expire.'
+  return `${caches} Undrain it only once it works and has current data.`
+}
+
+/** Where a control stands, whatever the state of its servers. */
+function ownProgress(c: Control, now: number): Progress {
   switch (c.phase) {
     case 'planned':
     case 'near':
@@ -48,6 +69,7 @@ export function progress(c: Control, now: number): Progress {
       detail: `The target should get ${keeps(c)}, but ${c.ineffective}.`,
     }
   if (drains(c)) return withSharing(c, now)
+  if (isSimulated(c)) return { state: 'down', text: 'Simulated outage' }
   if (c.action !== 'share') return { state: 'drained', text: c.action === 'force-up' ? 'Forced up' : 'Forced down' }
   return {
     state: 'drained',
@@ -126,9 +148,7 @@ function blocker(c: Control): string | undefined {
   if (c.covers?.count === 0) return 'This drain no longer covers any server.'
   if (c.handovers?.length) {
     const waiting = c.handovers.some((h) => h.phase === 'waiting')
-    const next = waiting
-      ? 'Promote a database replica to primary, or lift (end) the drain.'
-      : 'A switchover is under way.'
+    const next = waiting ? 'Promote a database replica to primary, or undrain.' : 'A switchover is under way.'
     return `Waiting for a new primary in ${some(c.handovers.map((h) => h.pool))}. ${next}`
   }
   if (state === 'incomplete') {

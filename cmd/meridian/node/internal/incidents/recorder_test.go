@@ -99,7 +99,7 @@ func TestDeadServerDoesNotGatherLaterIncidents(t *testing.T) {
 			w.set(policy.Up, "a/z")
 			w.pass(20)
 		}
-		w.wantIncidents(unfiltered, 2, "Server z (192.0.2.12) went down again", "on a fallback for 20s", "lasted 1m0s")
+		w.wantIncidents(unfiltered, 2, "Server z (192.0.2.12) went down again", "served elsewhere for 20s", "lasted 1m0s")
 	})
 }
 

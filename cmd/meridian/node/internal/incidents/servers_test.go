@@ -60,7 +60,7 @@ func TestSharedMachinesAreToldOnce(t *testing.T) {
 		w.set(policy.Up, "www/server-1", "www/big", "shop/server-1", "shop/server-2")
 		w.pass(5)
 
-		v := w.wantTold("went down", "on a fallback", "Servers 192.0.2.1 and big (192.0.2.2) recovered")
+		v := w.wantTold("went down", "served elsewhere", "Servers 192.0.2.1 and big (192.0.2.2) recovered")
 		if v.MachineCount != 2 || v.ServerCount != 4 || v.Machines[0].Failures != 1 {
 			w.Errorf("got %d endpoints on %+v, want 4 on two machines that failed once", v.ServerCount, v.Machines)
 		}

@@ -28,7 +28,7 @@ func stateText(services []string, state assess.State) string {
 	case assess.StateDegraded:
 		return join(services) + " had errors"
 	case assess.StateFallback:
-		return join(services) + was + "on a fallback"
+		return join(services) + was + "served elsewhere"
 	}
 	return join(services) + " stayed up"
 }

@@ -89,7 +89,10 @@ function Report({
   show: (lose?: string) => void
 }) {
   const map = useRef<HTMLDivElement>(null)
-  const providers = soleProviders(report.losses.map((f) => f.lost), regions)
+  const providers = soleProviders(
+    report.losses.map((f) => f.lost),
+    regions,
+  )
   const repeated = new Set<string | undefined>(providers.values())
   const losses = report.losses.filter((f) => !repeated.has(f.lost)).toSorted((a, b) => rank(a) - rank(b))
   const worst = losses.at(0)

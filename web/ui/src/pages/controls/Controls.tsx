@@ -2,7 +2,7 @@ import { Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 
-import { type Control, useControls } from '../../api/controls'
+import { type Control, openEnd, useControls } from '../../api/controls'
 import { get } from '../../api/queries'
 import { useServers } from '../../api/servers'
 import { Actor } from '../../shared/Actor'
@@ -45,13 +45,13 @@ const columns: Column<Control>[] = [
   {
     key: 'ends',
     title: 'Ends',
-    width: '120px',
-    cell: (c) => (c.expiresAt ? <Time at={c.expiresAt} /> : c.drill ? 'with the drill' : 'when lifted'),
+    width: '132px',
+    cell: (c) => (c.expiresAt ? <Time at={c.expiresAt} /> : openEnd(c)),
   },
   {
     key: 'act',
     title: '',
-    width: '70px',
+    width: '92px',
     align: 'right',
     cell: (c) => !c.local && <LiftAction id={c.id} what={c.target} button={{ size: 'compact-xs' }} />,
   },
@@ -63,7 +63,7 @@ export default function Controls() {
   return (
     <Page
       title="Drains"
-      lead="A drain takes servers out of DNS answers until you lift it."
+      lead="A drain takes servers out of DNS answers until you undrain them."
       actions={
         <>
           <NewControl />

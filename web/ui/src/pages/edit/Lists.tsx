@@ -5,7 +5,7 @@ import { useMemo } from 'react'
 
 import type { Schemas } from '../../api/client'
 import { get } from '../../api/queries'
-import { groupBy, ratioText } from '../../api/standing'
+import { type Standing, groupBy, ratioText, standingWord, toneOf } from '../../api/standing'
 import { CopyAs } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { DrainOrLift } from '../../shared/Drain'
@@ -57,7 +57,7 @@ function List<T extends Named>({ kind, title, lead, empty, query, columns }: Lis
     {
       key: 'edit',
       title: '',
-      width: kind === 'region' ? '250px' : drainable ? '130px' : '68px',
+      width: kind === 'region' ? '268px' : drainable ? '148px' : '68px',
       align: 'right',
       cell: (r) => (
         <Group gap={6} justify="flex-end" wrap="nowrap">
@@ -144,27 +144,25 @@ function useUsers<T extends Named>(
   return ({ name }) => users.get(name)?.map((u) => u.by)
 }
 
+/** How many servers of a pool or region work, where its state does not tell. */
+function countWord(s: Standing): string | undefined {
+  if (s.state === 'drained') return `drained, ${ratioText(s)}`
+  return s.state === 'up' || s.state === 'degraded' ? ratioText(s) : undefined
+}
+
 function useHealth(by: 'pool' | 'region'): Column<Named> {
   const groups = usePoolHealth()
   const health = useMemo(() => groupBy(groups ?? [], (g) => g[by], `${by}State`), [groups, by])
   const cell = ({ name }: Named) => {
     const s = health.get(name)
-    return (
-      s && (
-        <StatusBadge
-          state={s.state}
-          word={
-            s.unchecked === s.all ? 'not monitored' : ['up', 'degraded'].includes(s.state) ? ratioText(s) : undefined
-          }
-        />
-      )
-    )
+    return s && <StatusBadge state={toneOf(s)} word={standingWord(s) ?? countWord(s)} />
   }
   return {
     key: 'health',
     title: 'Health',
-    width: '150px',
-    sort: (r) => urgency[health.get(r.name)?.state ?? 'unknown'],
+    width: 'minmax(150px, 1fr)',
+    wrap: true,
+    sort: (r) => urgency[toneOf(health.get(r.name) ?? { state: 'unknown' })],
     cell,
   }
 }

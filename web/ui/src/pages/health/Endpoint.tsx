@@ -9,7 +9,7 @@ import { problemOf } from '../../api/problem'
 import { get, useWrite } from '../../api/queries'
 import { useServerState } from '../../api/serverHealth'
 import { useServers } from '../../api/servers'
-import { reason, roleText, sinceOf } from '../../api/standing'
+import { labelWord, reason, roleText, sinceOf, toneOf } from '../../api/standing'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { because, CopyAs, shell } from '../../shared/CopyAs'
 import { DrainOrLift } from '../../shared/Drain'
@@ -52,11 +52,11 @@ export default function Endpoint() {
   const waits = e.checks.find((c) => c.verdict.waits === 'operator')
   const resumable = waits ? undefined : 'There is nothing to resume. This server is not waiting for an operator to put it back in service.'
   const advice = e.requests?.failing && e.measured !== 'down' ? 'errors' : e.unreliable ? 'unreliable' : e.measured === 'down' ? 'down' : e.state === 'unknown' && e.checks.length > 0 ? 'unknown' : undefined
-  const state = whole ?? e.state
-  const word = partlyWord(state, parts)
+  const { state } = whole ?? e
+  const word = labelWord(whole ?? e) ?? partlyWord(state, parts)
   const range = ranges.find((r) => r.value === search.range) ?? ranges[2]!
   return (
-    <Page title={title} manual={advice} status={<StatusBadge state={state} word={word ?? (state === e.state ? endpointWord(e) : undefined)} />} lead={state === e.state && reason(e) && <span className="cause">{reason(e)}</span>}
+    <Page title={title} manual={advice} status={<StatusBadge state={toneOf(whole ?? e)} word={word ?? (state === e.state ? endpointWord(e) : undefined)} />} lead={state === e.state && reason(e) && <span className="cause">{reason(e)}</span>}
       actions={(
         <>
           <ConfirmAction label="Resume" title={`Resume ${title}?`} does={(why) => ({ curl: { method: 'POST', path: `/health/${id}/resume`, body: { reason: why } }, cli: `resume ${shell(id)}${because(why)}` })} needs="operator" refused={resumable} danger={false} run={(reason) => resume.mutateAsync(reason)}>
@@ -73,7 +73,7 @@ export default function Endpoint() {
       {parts.length > 1 && <ServiceHealth parts={parts} shown={target} />}
       <Facts rows={[
         ['Address', <span key="a" className="mono">{e.addresses?.join(', ') || 'none'}</span>],
-        ['Effective status', e.state === 'degraded' ? <StatusBadge key="s" state="degraded" word={endpointWord(e)} /> : <StatusBadge key="s" state={e.effective} />],
+        ['Effective status', e.state === 'degraded' || labelWord(e) ? <StatusBadge key="s" state={toneOf(e)} word={endpointWord(e)} /> : <StatusBadge key="s" state={e.effective} />],
         ['Measured status', <StatusBadge key="m" state={e.measured} />],
         ...(owner ? [['Managed by', owner] as [string, ReactNode]] : []),
         ...(roleText(e) ? [['Role', roleText(e)] as [string, ReactNode]] : []),

@@ -4,7 +4,7 @@ import { bare } from '../../api/names'
 import { useServicesOf } from '../../api/poolServices'
 import { get } from '../../api/queries'
 import type { Server } from '../../api/servers'
-import { type EndpointHealth, reason } from '../../api/standing'
+import { type EndpointHealth, reason, toneOf } from '../../api/standing'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { Go } from '../../shared/Go'
 import { some } from '../../shared/number'
@@ -43,8 +43,9 @@ export function ServiceHealth({ parts, shown }: { parts: EndpointHealth[]; shown
       key: 'state',
       title: 'State',
       width: '140px',
+      wrap: true,
       sort: endpointUrgency,
-      cell: (e) => <StatusBadge state={e.state} word={endpointWord(e)} />,
+      cell: (e) => <StatusBadge state={toneOf(e)} word={endpointWord(e)} />,
     },
     { key: 'why', title: 'Reason', wrap: true, cell: reason },
   ]

@@ -1,5 +1,5 @@
 import type { Schemas } from '../../api/client'
-import type { EndpointHealth } from '../../api/standing'
+import { type EndpointHealth, labelWord, toneOf } from '../../api/standing'
 import { type State, urgency } from '../../shared/Status'
 import { age, parseDuration } from '../../shared/Time'
 
@@ -60,11 +60,11 @@ export function cells(endpoints: readonly EndpointHealth[], monitor?: string): M
 
 const unmonitored = (e: EndpointHealth) => e.state === 'unknown' && e.checks.length === 0
 
-/** The word for an endpoint whose state alone would say too little: nothing checks it, or it fails too many of its probes. */
-export const endpointWord = (e: EndpointHealth) => (unmonitored(e) ? 'not monitored' : e.unreliable && (e.state === 'degraded' || e.state === 'down') ? 'unreliable' : undefined)
+/** The word for an endpoint whose state alone would say too little: it has a label, nothing checks it, or it fails too many of its probes. */
+export const endpointWord = (e: EndpointHealth) => labelWord(e) ?? (unmonitored(e) ? 'not monitored' : e.unreliable && (e.state === 'degraded' || e.state === 'down') ? 'unreliable' : undefined)
 
 /** Orders endpoints with failures first. Having no monitor is not a failure. */
-export const endpointUrgency = (e: EndpointHealth) => (unmonitored(e) ? urgency.drained + 0.5 : urgency[e.state])
+export const endpointUrgency = (e: EndpointHealth) => (unmonitored(e) ? urgency.drained + 0.5 : urgency[toneOf(e)])
 
 /** The soonest end of the certificates that were seen, and by whom. */
 export function expiry(check: Schemas['CheckHealth']): { at: string; issued?: string; vantage: string } | undefined {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 
 import type { ServerHealth } from '../../api/serverHealth'
 import type { EndpointHealth } from '../../api/standing'
-import { inPoolOrder, rowOf } from './rows'
+import { inPoolOrder, isIn, rowOf } from './rows'
 
 const server = (...endpoints: string[]) => ({ endpoints }) as ServerHealth
 
@@ -27,4 +27,12 @@ test('servers are listed in the order of their first endpoints', () => {
   const sorted = [server('endpoint/api/z', 'endpoint/www/a'), server('endpoint/api/a'), server('endpoint/www/z')]
 
   expect(inPoolOrder(sorted.toReversed(), pools)).toEqual(sorted)
+})
+
+test('a drained server that is down counts as both', () => {
+  const label = { text: 'down, and drained', tone: 'down', drainedUp: 0, drainedDown: 1 } as const
+  const row = rowOf({ ...server('e0'), state: 'drained', label }, new Map())
+
+  expect(row.word).toBe(label.text)
+  expect([isIn(row, ['down']), isIn(row, ['drained']), isIn(row, ['up'])]).toEqual([true, true, false])
 })

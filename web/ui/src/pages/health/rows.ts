@@ -1,7 +1,7 @@
 import type { Schemas } from '../../api/client'
 import type { ServerHealth } from '../../api/serverHealth'
 import { type Server, serverOf } from '../../api/servers'
-import { type EndpointHealth, reason } from '../../api/standing'
+import { type EndpointHealth, type Label, labelWord, reason, toneOf } from '../../api/standing'
 import { some } from '../../shared/number'
 import { type State, urgency } from '../../shared/Status'
 import { endpointUrgency, endpointWord } from './matrix'
@@ -11,6 +11,7 @@ export interface Row {
   id: string // of its first endpoint
   server: Server
   state: State
+  label?: Label
   word?: string
   urgency: number
   why: string
@@ -32,7 +33,7 @@ export function partlyWord(whole: State, parts: readonly { state: State }[]): st
 }
 
 export function rowOf(health: ServerHealth, loaded: Map<string, EndpointHealth>): Row {
-  const { state, why = '', controls = [], jobs } = health
+  const { state, label, why = '', controls = [], jobs } = health
   const server = serverOf(health)
   const details = server.endpoints.flatMap((id) => loaded.get(id) ?? [])
   details.sort((a, b) => endpointUrgency(a) - endpointUrgency(b))
@@ -44,8 +45,9 @@ export function rowOf(health: ServerHealth, loaded: Map<string, EndpointHealth>)
     id: server.endpoints[0]!,
     server,
     state,
-    word: partlyWord(state, details) ?? (alike && endpointWord(alike)),
-    urgency: alike ? endpointUrgency(alike) : urgency[state],
+    label,
+    word: labelWord(health) ?? partlyWord(state, details) ?? (alike && endpointWord(alike)),
+    urgency: alike ? endpointUrgency(alike) : urgency[toneOf(health)],
     why: (worst && reason(worst)) || why,
     controls: [...controls, ...details.flatMap((e) => e.controls ?? [])],
     jobs,
@@ -67,9 +69,10 @@ export function scopeOf({ details }: Row, servicesOf: (endpoints: string[]) => s
   return `${some(servicesOf(affected.map((e) => e.endpoint))) || `pool ${affected[0]!.pool}`}: `
 }
 
-/** Whether a server is in one of some states, for any of its services. */
+/** Whether a server is in one of some states, for any of its services. One that is drained can be down too. */
 export const isIn = (row: Row, states: readonly string[]): boolean =>
-  states.includes(row.state) || row.details.some((e) => states.includes(e.state))
+  [row, ...row.details].some((part) => states.includes(part.state) || states.includes(toneOf(part))) ||
+  (states.includes('down') && !!row.label?.drainedDown)
 
 /** The usual spelling of a whole IP address, or undefined for other text. */
 function wholeAddress(word: string): string | undefined {
@@ -132,7 +135,7 @@ export function checkedBy(monitor: string, pools: readonly Schemas['Pool'][]): S
  * that the first page has them.
  */
 export function pageOf(rows: Row[], size: number, after?: string): { rows: Row[]; next?: string } {
-  const failing = (row: Row) => Math.min(urgency[row.state], urgency.unknown)
+  const failing = (row: Row) => Math.min(urgency[toneOf(row)], urgency.unknown)
   const sorted = rows.toSorted((a, b) => failing(a) - failing(b))
   const start = after ? sorted.findIndex((row) => row.server.endpoints.includes(after)) + 1 : 0
 

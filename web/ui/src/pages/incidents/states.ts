@@ -1,7 +1,7 @@
 /** The states that are recorded for a service, each with its word and the tone that it is drawn in. */
 export const serviceStates = [
   { key: 'up', word: 'up', tone: 'up' },
-  { key: 'fallback', word: 'on a fallback', tone: 'drained' },
+  { key: 'fallback', word: 'served elsewhere', tone: 'drained' },
   { key: 'degraded', word: 'with errors', tone: 'degraded' },
   { key: 'down', word: 'down', tone: 'down' },
   { key: 'unknown', word: 'not known', tone: 'unknown' },

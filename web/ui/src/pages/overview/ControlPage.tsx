@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import { getRouteApi } from '@tanstack/react-router'
 
 import type { Schemas } from '../../api/client'
-import { type Control, controlKind, drains, useControls } from '../../api/controls'
+import { type Control, controlKind, drains, openEnd, useControls } from '../../api/controls'
 import { useCluster } from '../../api/guard'
 import { type Servers, useServers } from '../../api/servers'
 import { Actor } from '../../shared/Actor'
@@ -140,7 +140,7 @@ export default function ControlPage() {
     >
       <Panel>
         <Countdown control={c} large />
-        {drains(c) && !c.tail && (
+        {drains(c) && !c.tail && !c.failover && (
           <Text size="xs" c="dimmed" mt="xs">
             The countdown assumes that resolvers respect TTLs. Clients that keep a connection open, or that cache the
             address themselves, may keep using these servers for longer.
@@ -148,7 +148,7 @@ export default function ControlPage() {
         )}
         {drains(c) && <NodesInRegion target={c.target} />}
       </Panel>
-      {drains(c) && <FailureElsewhere control={id} />}
+      {drains(c) && !c.failover && <FailureElsewhere control={id} />}
       {c.problem && (
         <Alert color="yellow" variant="light">
           {c.problem}
@@ -224,7 +224,7 @@ function Facts({ control: c }: { control: Control }) {
       </div>
       <div>
         <dt>End</dt>
-        <dd>{c.expiresAt ? <Time at={c.expiresAt} /> : 'when lifted'}</dd>
+        <dd>{c.expiresAt ? <Time at={c.expiresAt} /> : openEnd(c)}</dd>
       </div>
       {!!c.window.maxTTL && (
         <div>
@@ -273,7 +273,7 @@ function Ended() {
         </>
       }
     >
-      It has expired or been lifted, or the link is wrong.
+      It has ended, or the link is wrong.
     </EmptyState>
   )
 }

@@ -15,11 +15,20 @@ const most = 12
 
 /** The controls that people and drills have set, newest first. Those set by automation are listed as problems. */
 export function Planned({ controls }: { controls: readonly Control[] }) {
-  const [all, setAll] = useState(false)
   const list = controls.filter((c) => c.source !== 'automation').reverse()
+  return (
+    <>
+      <ControlList title="Real failover" list={list.filter((c) => c.failover)} />
+      <ControlList title="Planned work" list={list.filter((c) => !c.failover)} />
+    </>
+  )
+}
+
+function ControlList({ title, list }: { title: string; list: Control[] }) {
+  const [all, setAll] = useState(false)
   if (list.length === 0) return null
   return (
-    <Panel className="panel first" title="Planned work" note={list.length} aria-label="Planned work">
+    <Panel className="panel first" title={title} note={list.length} aria-label={title}>
       <ul className="plainlist">
         {(all ? list : list.slice(0, most)).map((c) => (
           <li key={c.id} className="work">
@@ -35,7 +44,8 @@ export function Planned({ controls }: { controls: readonly Control[] }) {
             </div>
             <Countdown control={c} />
             <small>
-              {controlKind(c)}: {c.reason} · <Actor id={c.actor} name={c.actorName} />
+              {!c.failover && `${controlKind(c)}: `}
+              {c.reason} · <Actor id={c.actor} name={c.actorName} />
               {c.expiresAt && !c.problem && !c.drill && (
                 <>
                   {' '}

@@ -3,7 +3,7 @@ import { useMediaQuery } from '@mantine/hooks'
 import { memo, useMemo, useState } from 'react'
 
 import type { Schemas } from '../../api/client'
-import { type Standing, unmonitoredWord } from '../../api/standing'
+import { type Standing, labelWord, standingWord, toneOf, unmonitoredWord } from '../../api/standing'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { DrainOrLift } from '../../shared/Drain'
 import { colors } from '../../shared/map/colors'
@@ -27,6 +27,12 @@ export interface RegionRow {
   color: string
 }
 
+/** When a region left its usual state, if it has. */
+const sinceOf = (r: RegionRow) => r.control && !notStarted.includes(r.control.phase) ? r.control.startsAt ?? r.control.createdAt : r.standing?.since
+
+/** Reports whether it is known how many of a region's servers work. */
+const isMeasured = (s: Standing) => !unmonitoredWord(s) && !(toneOf(s) === 'drained' && s.drainedUp === 0)
+
 /** Reports whether the overview's side column is beside the table, in a window of at most `em`. */
 const useCramped = (em: number) => useMediaQuery(`(min-width: 75em) and (max-width: ${em}em)`, false, { getInitialValueInEffect: false })
 
@@ -36,22 +42,33 @@ export const Regions = memo(function Regions({ rows, loads }: { rows: RegionRow[
   const many = rows.length > 2 * colors
   const moving = rows.some((r) => r.moving)
   const providers = !useCramped(97) && rows.some((r) => r.region.provider)
-  const since = !useCramped(89)
+  const worded = rows.some((r) => r.standing && labelWord(r.standing))
+  const since = !useCramped(89) && rows.some(sinceOf)
   const columns = useMemo<Column<RegionRow>[]>(() => [
     { key: 'region', title: 'Region', width: 'minmax(130px, 1.4fr)', sort: (r) => r.region.name, text: (r) => `${r.region.name} ${r.region.provider ?? ''}`,
       cell: (r) => <Group gap={8} wrap="nowrap" component="span" display="inline-flex"><i className="swatch" style={r.share > 0 || loads ? { background: r.color } : { border: '1px solid var(--m-line)' }} /><Go to="/health" search={{ q: r.region.name }} size="sm" fw={600} className="mono">{r.region.name}</Go></Group> },
-    { key: 'state', title: 'State', width: `minmax(${moving ? 176 : 136}px, 1fr)`, sort: (r) => (r.standing ? urgency[r.standing.state] : 9), cell: (r) => r.moving ? <StatusBadge state="drained" word={movingText(r.moving)} /> : r.standing ? <StatusBadge state={r.standing.state} word={unmonitoredWord(r.standing)} /> : <Text span size="sm" c="dimmed">no servers</Text> },
-    { key: 'since', title: 'Since', width: '132px', cell: (r) => r.control && !notStarted.includes(r.control.phase) ? <Time at={r.control.startsAt ?? r.control.createdAt} /> : r.standing?.since ? <Time at={r.standing.since} /> : '' },
-    { key: 'endpoints', title: 'Servers up', width: '96px', align: 'right', sort: (r) => (r.standing ? r.standing.up / r.standing.all : -1), cell: (r) => r.standing?.servers && !unmonitoredWord(r.standing) ? <span className="num">{r.standing.servers.up}/{r.standing.servers.all}</span> : '' },
+    { key: 'state', title: 'State', width: `minmax(${moving ? 176 : 136}px, ${worded ? 1.6 : 1}fr)`, wrap: true, sort: (r) => (r.standing ? urgency[toneOf(r.standing)] : 9), cell: (r) => <RegionState row={r} /> },
+    { key: 'since', title: 'Since', width: '132px', cell: (r) => sinceOf(r) && <Time at={sinceOf(r)} /> },
+    { key: 'endpoints', title: 'Servers up', width: '96px', align: 'right', sort: (r) => (r.standing ? (r.standing.up + r.standing.drainedUp) / r.standing.all : -1), cell: (r) => r.standing?.servers && isMeasured(r.standing) ? <span className="num">{r.standing.servers.up}/{r.standing.servers.all}</span> : '' },
     { key: 'share', title: loads ? 'Load' : 'Clients', width: loads ? '132px' : many ? '112px' : 'minmax(120px, 1fr)', sort: (r) => -r.share,
       cell: (r) => <Group gap={8} wrap="nowrap"><span className={loads ? 'num' : 'num sharecell'}>{r.shareText}</span>{!many && !loads && <span className="bar-track sharebar" aria-hidden="true"><i style={{ width: `${r.share * 100}%`, background: r.color }} /></span>}</Group> },
     { key: 'provider', title: 'Provider', width: 'minmax(70px, .9fr)', sort: (r) => r.region.provider ?? '', cell: (r) => <span title={r.region.provider}>{r.region.provider}</span> },
     { key: 'act', title: '', width: 'minmax(132px, 190px)', align: 'right', wrap: true, cell: (r) => <Actions row={r} /> },
-  ], [many, moving, loads])
+  ], [many, moving, worded, loads])
   const shown = useMemo(() => columns.filter((c) => (providers || c.key !== 'provider') && (since || c.key !== 'since')), [columns, providers, since])
   return <DataTable label="Regions" rows={rows} columns={shown} id={(r) => r.region.name} none="No regions found." height="420px"
     {...(rows.length > 12 ? { sortBy: { key: 'state' }, filter: { value: q, set: setQ, placeholder: 'Region, provider' } } : {})} />
 })
+
+/** A region's state. A ramp or a share is shown beside a failure, and never in its place. */
+function RegionState({ row: { standing, moving } }: { row: RegionRow }) {
+  const failing = standing && ['down', 'degraded'].includes(toneOf(standing))
+  if (moving && !failing) return <StatusBadge state="drained" word={movingText(moving)} />
+  if (!standing) return <Text span size="sm" c="dimmed">no servers</Text>
+
+  const word = standingWord(standing) ?? standing.state
+  return <StatusBadge state={toneOf(standing)} word={moving ? `${word}, and ${movingText(moving)}` : word} />
+}
 
 function Actions({ row }: { row: RegionRow }) {
   const target = `region/${row.region.name}`

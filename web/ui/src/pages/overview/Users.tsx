@@ -12,7 +12,7 @@ import { useTroubles } from './troubles'
 const serviceStates = [
   ['down', 'down'],
   ['degraded', 'with errors'],
-  ['onFallback', 'on a fallback'],
+  ['onFallback', 'served elsewhere'],
   ['unknown', 'of unknown health'],
   ['unmonitored', 'not monitored'],
   ['up', 'up'],

@@ -9,7 +9,7 @@ import { useRegionColors } from '../../shared/map/colors'
 import { percent } from '../../shared/Share'
 import { percents, percentsBy } from '../../shared/shares'
 import { useTick } from '../../shared/Time'
-import { type PoolHealth, type Standing, groupBy } from '../../api/standing'
+import { type PoolHealth, type Standing, groupBy, labelWord, toneOf } from '../../api/standing'
 import { answersQuery } from './ask'
 
 export type Answers = Schemas['Answers']
@@ -39,7 +39,7 @@ export function useShade(answers: Answers | undefined, color: (region: string) =
     if (!answers?.services) return undefined
     const of = new Map<string, Shade>()
     const regions = groupBy(groups ?? [], (g) => g.region), pools = groupBy(groups ?? [], (g) => `${g.pool} ${g.region}`)
-    const allDown = (s?: Standing) => !!s && s.count.down > 0 && s.count.down + s.count.drained === s.all // a pool below its minAvailable may still serve
+    const allDown = (s?: Standing) => !!s && (s.label?.tone === 'down' && s.count.drained === s.all || s.count.down > 0 && s.count.down + s.count.drained === s.all) // a pool below its minAvailable may still serve
     const dead = (s: Schemas['AnswerShare']) => allDown((s.endpoint ? pools.get(`${s.endpoint.split('/')[1]} ${s.region}`) : undefined) ?? regions.get(s.region))
     for (const c of answers.countries) {
       const list = parts(c.distribution)
@@ -61,9 +61,10 @@ export function markers(points: readonly Schemas['RegionPoint'][], standings: Ma
     const s = standings.get(p.region)
     const share = shares.get(p.region) ?? 0
     const going = moving?.get(p.region)
+    const words = s && (labelWord(s) ?? (s.servers ? undefined : s.state))
     return {
-      id: p.region, lat: p.lat, lon: p.lon, label: p.region, state: going && s?.up && !s.count.down ? 'drained' : s?.state ?? 'unknown', color: share > 0 ? color(p.region) : undefined,
-      title: `${p.region}\n${s?.servers ? `${s.servers.up} of ${s.servers.all} servers are up` : s ? `It is ${s.state}` : 'It has no servers'}${going ? `\n${movingText(going)}` : ''}\nIt serves ${texts.get(p.region) ?? '0 %'} of clients`,
+      id: p.region, lat: p.lat, lon: p.lon, label: p.region, state: going && s?.up && !s.count.down ? 'drained' : s ? toneOf(s) : 'unknown', color: share > 0 ? color(p.region) : undefined,
+      title: `${p.region}${words ? `\nIt is ${words}` : ''}${s?.servers ? `\n${s.servers.up} of ${s.servers.all} servers are up` : s ? '' : '\nIt has no servers'}${going ? `\n${movingText(going)}` : ''}\nIt serves ${texts.get(p.region) ?? '0 %'} of clients`,
     }
   })
 }

@@ -4,7 +4,7 @@ import { useMemo, useState } from 'react'
 import { useAddresses } from '../../api/addresses'
 import { bare } from '../../api/names'
 import { useServers } from '../../api/servers'
-import { type EndpointHealth, reason, sinceOf } from '../../api/standing'
+import { type EndpointHealth, reason, sinceOf, toneOf } from '../../api/standing'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { DrainOrLift } from '../../shared/Drain'
 import { EndpointLink } from '../../shared/EndpointLink'
@@ -111,8 +111,9 @@ export function Servers({
         key: 'state',
         title: 'State',
         width: '136px',
-        sort: (r) => urgency[r.e.state],
-        cell: (r) => <StatusBadge state={r.e.state} word={endpointWord(r.e)} />,
+        wrap: true,
+        sort: (r) => urgency[toneOf(r.e)],
+        cell: (r) => <StatusBadge state={toneOf(r.e)} word={endpointWord(r.e)} />,
       },
       {
         key: 'since',

@@ -26,12 +26,14 @@ const columns: Column<ServiceRow>[] = [
   { key: 'name', title: 'Service', width: 'minmax(180px, 2fr)', sort: (r) => r.name, text: (r) => [r.name, readable(r.name), ...(r.service.names ?? [])].join(' '),
     cell: (r) => <><Go to="/services/$name" params={{ name: r.name }} size="sm" fw={600} className="mono">{r.name}</Go><Readable name={r.name} />{(r.service.names?.length ?? 0) > 1 && <Text span size="xs" c="dimmed"> and {r.service.names!.length - (r.service.name ? 0 : 1)} more names</Text>}</> },
   { key: 'state', title: 'State', width: '184px', sort: (r) => urgency[r.standing.state], cell: (r) => <StatusBadge state={r.standing.sign ?? r.standing.state} word={r.standing.word} /> },
-  { key: 'health', title: 'Servers up', width: '116px', align: 'right', sort: (r) => (r.standing.all ? r.standing.up / r.standing.all : -1), cell: (r) => !unmonitoredWord(r.standing) && <Ratio good={r.standing.up} all={r.standing.all} state={r.standing.state} /> },
+  { key: 'health', title: 'Servers up', width: '116px', align: 'right', sort: (r) => (r.standing.all ? (r.standing.up + r.standing.drainedUp) / r.standing.all : -1), cell: (r) => !unmonitoredWord(r.standing) && <Ratio good={r.standing.up + r.standing.drainedUp} all={r.standing.all} state={r.standing.state} /> },
   { key: 'since', title: 'Since', width: '128px', cell: (r) => r.standing.since ? <Time at={r.standing.since} /> : '' },
   { key: 'steer', title: 'Steering', width: 'minmax(160px, 2.3fr)', long: true, sort: (r) => summary(r.service.steer), text: (r) => `${summary(r.service.steer)} ${r.pools.join(' ')}`, cell: (r) => <Steering of={r.service} /> },
   { key: 'regions', title: 'Regions', width: 'minmax(120px, 1.4fr)', wrap: true, text: (r) => r.standing.regions.join(' '), sort: (r) => r.standing.regions.length, cell: (r) => <span style={{ color: 'var(--m-dim)' }} title={r.standing.regions.join(', ')}>{r.standing.regions.length > 3 ? `${r.standing.regions.length} regions` : r.standing.regions.join(', ')}</span> },
   { key: 'ttl', title: 'TTL', width: '110px', align: 'right', cell: (r) => <span className="num">{ttlText(r.service.ttl)}</span> },
 ]
+
+const calmColumns = columns.filter((c) => c.key !== 'since')
 
 function Steering({ of }: { of: ServiceRow['service'] }) {
   const outside = summary(of.steer)
@@ -59,7 +61,7 @@ export default function Services() {
             A service is a hostname whose traffic Meridian directs. DNS queries for that hostname get the addresses of your healthy servers, chosen by priority, weight, distance, latency or client location.
           </EmptyState>
         ) : (
-          <DataTable label="Services" rows={shown ?? []} columns={withOwners(columns, rows, (r) => r.service)} id={(r) => r.name} sortBy={{ key: 'name' }}
+          <DataTable label="Services" rows={shown ?? []} columns={withOwners(rows?.some((r) => r.standing.since) ? columns : calmColumns, rows, (r) => r.service)} id={(r) => r.name} sortBy={{ key: 'name' }}
             open={(r) => void navigate({ to: '/services/$name', params: { name: r.name } })}
             filter={{ value: q ?? '', set: (v) => void navigate({ search: { q: v || undefined, only }, replace: true }), placeholder: 'Name, pool, region' }}
             tools={<SegmentedControl size="xs" value={only ?? 'all'} onChange={(v) => void navigate({ search: { q, only: v === 'all' ? undefined : v }, replace: true })} data={[{ value: 'all', label: 'All' }, { value: 'trouble', label: `Not up (${count(troubled)})` }]} />} />

@@ -22,7 +22,7 @@ test.each<[State, State, string | undefined, State, string | undefined]>([
   ['up', 'down', 'down', 'down', 'down'],
   ['up', 'up', 'inside down', 'down', 'inside down'],
   ['down', 'up', 'outside down', 'down', 'outside down'],
-  ['down', 'up', 'fallback', 'degraded', 'on a fallback'],
+  ['down', 'up', 'fallback', 'degraded', 'served elsewhere'],
   ['up', 'unknown', 'unmonitored', 'unknown', 'not monitored'],
 ])('outside %s and inside %s, reported as %s, is %s', (outside, inside, clients, state, word) => {
   const service = {

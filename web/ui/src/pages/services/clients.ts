@@ -34,7 +34,7 @@ const shown: Record<string, Pick<ServiceStanding, 'state' | 'word' | 'sign'> | u
   'inside down': { state: 'down', word: 'inside down' },
   'outside down': { state: 'down', word: 'outside down' },
   degraded: { state: 'degraded', word: 'with errors' },
-  fallback: { state: 'degraded', word: 'on a fallback', sign: badgeOf('fallback').state },
+  fallback: { state: 'degraded', word: 'served elsewhere', sign: badgeOf('fallback').state },
   unmonitored: { state: 'unknown', word: 'not monitored' },
 }
 
