@@ -137,7 +137,7 @@ func failoverResult(v *policy.EvacuationReport) Finding {
 }
 
 // limitingChecks names the checks whose warnings limit what a result is worth.
-var limitingChecks = []string{CheckShared, CheckStopped, CheckDestinations, CheckFailureRate}
+var limitingChecks = []string{CheckStopped, CheckDestinations, CheckFailureRate}
 
 // resultWarnings returns a sentence for each thing that a report's result does not cover.
 func resultWarnings(v *policy.EvacuationReport) []string {
@@ -145,7 +145,11 @@ func resultWarnings(v *policy.EvacuationReport) []string {
 	add := func(text string) { list = append(list, "Warning: "+text+".") }
 
 	for _, c := range v.Checks {
-		if c.Result != policy.CheckOK && slices.Contains(limitingChecks, c.Name) {
+		switch {
+		case c.Result == policy.CheckOK:
+		case c.Name == CheckShared:
+			add("the recovery time does not cover everybody, because " + c.Text)
+		case slices.Contains(limitingChecks, c.Name):
 			add(c.Text)
 		}
 	}

@@ -97,7 +97,8 @@ export default {
 
     await s.step('the report has the checks, and the list has the run', async () => {
       await page.getByRole('link', { name: 'View report' }).click()
-      await s.sees(page.getByText('Failover report'))
+      await s.sees(page.getByText('Report of a real failover'))
+      await page.locator('summary', { hasText: /^Evidence/ }).click()
       await s.sees(page.getByText('Preflight', { exact: true }), 10_000)
       await s.look(page, 'report')
 

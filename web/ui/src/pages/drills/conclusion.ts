@@ -100,7 +100,11 @@ function warningsOf(r: Report): string[] {
   const failed = r.result === 'done' ? (r.steps ?? []).filter((s) => s.state === 'failed') : []
   const list = [
     ...warned.filter((c) => c.name === 'bypass').map((c) => c.text),
-    ...warned.filter((c) => limitingChecks.includes(c.name)).map((c) => c.text),
+    ...warned
+      .filter((c) => limitingChecks.includes(c.name))
+      .map((c) =>
+        c.name === 'shared-address' ? `the recovery time does not cover everybody, because ${c.text}` : c.text,
+      ),
     ...failed.map((s) => `step ${s.name} failed: ${s.problem ?? ''}`),
   ]
 

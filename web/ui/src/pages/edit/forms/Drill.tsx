@@ -64,8 +64,8 @@ function scenario(c: Choices): VariantSpec {
         start: (o) => simulate(o, { outage: chosen(o) }),
       },
       {
-        label: 'Force down',
-        help: 'Treats the targets as down at once, without waiting for their health checks.',
+        label: 'Instant outage',
+        help: 'Simulates an outage that is noticed at once, without waiting for health checks.',
         fields: [targets('simulate/down', c)],
         is: has('simulate/down'),
         start: (o) => simulate(o, { down: chosen(o) }),

@@ -117,8 +117,8 @@ export const stepKinds = (c: Choices, restorable: string[] = []): StepKind[] => 
   },
   {
     key: 'forceDown',
-    label: 'Force down',
-    help: 'Treats the targets as down.',
+    label: 'Instant outage',
+    help: 'Simulates an outage that is noticed at once, without waiting for health checks.',
     start: [],
     fields: [targets('forceDown', c)],
   },
