@@ -25,6 +25,8 @@ func (g *Suggester) advise(c candidate, sites []site, told string) (plan, text s
 	}
 
 	switch r := c.last; {
+	case r != nil && r.Phase == policy.DrillApproval:
+		sentences = append(sentences, fmt.Sprintf("Plan %s has been started as failover %s, but needs approval", c.name, r.ID))
 	case r != nil && !r.Ended():
 		sentences = append(sentences, fmt.Sprintf("Plan %s is running as failover %s", c.name, r.ID))
 	case g.hasRun(c, sites):

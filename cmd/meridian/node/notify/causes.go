@@ -72,6 +72,8 @@ func (n *Notifier) currentProblems(now time.Time) ([]paging.Problem, facts) {
 		region := f.conds.failedRegionOf(f.state, p.Key)
 		list = append(list, paging.Problem{Notice: p.Notice, Group: groupOf(p.Notice, region), Age: max(0, now.Sub(p.At)), Parts: p.extent().Parts})
 	}
+
+	addApprovals(f.state, list)
 	return list, f
 }
 

@@ -30,7 +30,7 @@ func describeSpare(spare policy.FailureTolerance) string {
 	case spare.Vantages < 0:
 		return "Clients still get answers, but too few members probe, so clients may be left on servers that fail"
 	case spare.Voters <= 0:
-		return fine + ". If another node is lost, failovers take longer and changes are blocked"
+		return fine + ". If another node is lost, automatic failovers take longer and changes are blocked"
 	case spare.Vantages == 0:
 		return fine + ". If another member is lost, they may be left on such servers"
 	}

@@ -85,7 +85,7 @@ func (ev *evaluation) addHolding(o *safety.Outage, service condition) {
 		default:
 			remedy := ev.servers.InText(safety.Remedy(control))
 			if drill.IsFailoverDrain(ev.state, control.ID) {
-				remedy += ". A failover drained it, so first check that it has current data"
+				remedy += ". A real failover drained it, so first check that it has current data"
 			}
 			ev.addShared("stranded/"+control.ID, service, notification.Critical, o.Summary()+"; "+remedy, upText)
 		}
@@ -156,7 +156,7 @@ func leaderlessFailures(old, next *policy.State) (list []notification.Notice) {
 			}
 		}
 
-		n.Text = fmt.Sprintf("%s was found down at %s, while the cluster had no leader, and is up now; see meridian drill report %s",
+		n.Text = fmt.Sprintf("%s was found down at %s, while the cluster had no leader, and is up now; see meridian failover report %s",
 			subject, time.Unix(0, v.At.Decided).UTC().Format(time.RFC3339), id)
 		if i := slices.IndexFunc(v.Timeline, func(note policy.DrillNote) bool { return note.Phase == drill.CodeOutage }); i >= 0 {
 			n.Text = v.Timeline[i].Text + ": " + n.Text

@@ -125,8 +125,8 @@ func TestFailureWithoutLeaderIsNotified(t *testing.T) {
 	text := newScenario(t).step(func(s *policy.State) {
 		s.Reports.Set("f9", policy.EvacuationReport{ID: "f9", Code: drill.CodeNoLeader, Targets: []string{"endpoint/us/a"}})
 	}, "report/f9 was-down")
-	if !strings.Contains(text, "region us") || !strings.Contains(text, "drill report f9") {
-		t.Errorf("a failure without a leader: got %q, want it to name region us and drill report f9", text)
+	if !strings.Contains(text, "region us") || !strings.Contains(text, "failover report f9") {
+		t.Errorf("a failure without a leader: got %q, want it to name region us and failover report f9", text)
 	}
 }
 

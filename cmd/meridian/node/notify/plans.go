@@ -1,24 +1,27 @@
 package notify
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // maxPlanSearches is how many problems of a page are searched for a stored plan.
 const maxPlanSearches = 20
 
-// withPlans adds to each notice of a failure the stored plan that covers it, and the failovers that have stalled.
+// withPlans adds to each notice of a failure the stored plan that covers it, and the real failovers that are held up.
 func withPlans(s *policy.State, list []notification.Notice) []notification.Notice {
 	if len(list) == 0 {
 		return list
 	}
 
-	plans, stalls := drill.NewSuggester(s), stalledFailovers(s)
+	plans, stalls := drill.NewSuggester(s), heldFailovers(s)
 	for i, v := range list {
 		if !isCritical(v) {
 			continue
@@ -31,7 +34,7 @@ func withPlans(s *policy.State, list []notification.Notice) []notification.Notic
 }
 
 func (f facts) Plan(problems []notification.Notice) string {
-	plans, stalls := drill.NewSuggester(f.state), stalledFailovers(f.state)
+	plans, stalls := drill.NewSuggester(f.state), heldFailovers(f.state)
 	for _, v := range problems[:min(len(problems), maxPlanSearches)] {
 		if !f.conds[v.Key].down {
 			continue
@@ -43,16 +46,53 @@ func (f facts) Plan(problems []notification.Notice) string {
 	return stalls
 }
 
-// stalledFailovers says what the stalled steps of real failovers wait for, or returns "". A stall sends no page of its own,
-// because its step pauses and pages when it times out.
-func stalledFailovers(s *policy.State) string {
+// heldFailovers says what real failovers wait for, if they have stalled or need approval, or returns "". Neither sends a page
+// of its own, because the step pauses and pages when it times out.
+func heldFailovers(s *policy.State) string {
 	var list []string
 	for _, r := range s.Drills.Refs {
-		if r.Real {
-			list = append(list, drill.Stalls(r)...)
+		if !r.Real {
+			continue
+		}
+
+		list = append(list, drill.Stalls(r)...)
+		if awaitedApproval(r) != nil {
+			list = append(list, fmt.Sprintf("Failover %s waits until somebody other than %s runs: meridian failover approve %[1]s", r.ID, wording.Actor(s, r.Actor)))
 		}
 	}
 	return joinSentences(list...)
+}
+
+// awaitedApproval returns the step at which a real failover waits for approval, or nil.
+func awaitedApproval(r *policy.Drill) *policy.DrillStepRun {
+	for i := range r.Steps {
+		if st := &r.Steps[i]; r.Real && st.Kind == policy.StepApproval && st.State == policy.StepRunning {
+			return st
+		}
+	}
+	return nil
+}
+
+// addApprovals makes each awaited approval a part of the critical problems of the run's services. Their pages are then
+// updated once, and no page is opened.
+func addApprovals(s *policy.State, problems []paging.Problem) {
+	for _, r := range s.Drills.Refs {
+		st := awaitedApproval(r)
+		if st == nil || len(problems) == 0 {
+			continue
+		}
+
+		affected := map[string]bool{}
+		for _, id := range drill.AffectedServices(s, &r.Plan) {
+			affected[id] = true
+		}
+
+		for i, v := range problems {
+			if isCritical(v.Notice) && slices.ContainsFunc(v.Services, func(id string) bool { return affected[id] }) {
+				problems[i].Parts = append(slices.Clip(v.Parts), "approval "+r.ID+"/"+st.Name)
+			}
+		}
+	}
 }
 
 // joinSentences joins the sentences that are not empty. They have no full stops.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 func TestNoticeNamesPlan(t *testing.T) {
@@ -55,4 +56,31 @@ func TestPagesNameAStalledFailover(t *testing.T) {
 	if text := s.step(setVerdict("us", policy.Down), "pool/us down", "region/us down"); strings.Count(text, want) != 2 {
 		t.Errorf("want %q for the pool and the region, got:\n%s", want, text)
 	}
+}
+
+func TestAwaitedApprovalUpdatesTheOpenPage(t *testing.T) {
+	s := newShift(t, 1, notification.Route{})
+	setRun := func(id, state string) {
+		s.change(func(next *policy.State) {
+			step := policy.DrillStepRun{Kind: policy.StepApproval, State: state}
+			plan := policy.DrillPlan{Name: "leave", Evacuate: []string{"region/us"}}
+			next.Drills.Set(id, policy.Drill{ID: id, Real: true, Practice: true, Actor: "user/anna", Plan: plan, Steps: []policy.DrillStepRun{step}})
+		})
+	}
+
+	setRun("d6", policy.StepRunning)
+	s.wait(60)
+	setRun("d6", policy.StepDone)
+
+	s.set(policy.Down, "us", 0, 1)
+	opened := s.pass(60)
+
+	setRun("d7", policy.StepRunning)
+	if got := s.pass(600); len(got) != 1 || len(opened) != 1 || len(s.open) != 1 {
+		t.Fatalf("after %q, the receiver got %q, want one update of one page", opened, got)
+	}
+	s.says("region/us", "somebody other than user/anna runs: meridian failover approve d7")
+
+	setRun("d7", policy.StepDone)
+	s.wait(60)
 }
