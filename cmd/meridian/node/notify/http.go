@@ -74,8 +74,13 @@ func (n *Notifier) request(ctx context.Context, method string, m message, limit 
 	a := attempt{connected: true, code: res.StatusCode}
 	body, _ := io.ReadAll(io.LimitReader(res.Body, limit))
 	if a.code/100 != 2 {
+		reason := reasonIn(body)
+		if m.mayTakeLong {
+			reason = excerptOf(body, req.URL)
+		}
+
 		a.retryAfter = egress.RetryAfter(res.Header, time.Now(), time.Hour)
-		a.err = fmt.Errorf("the receiver returned %d %s%s%s", a.code, http.StatusText(a.code), reasonIn(body), n.cfg.Proxy.StatusHint(req, a.code))
+		a.err = fmt.Errorf("the receiver returned %d %s%s%s", a.code, http.StatusText(a.code), reason, n.cfg.Proxy.StatusHint(req, a.code))
 	}
 
 	a.byProxy = n.cfg.Proxy.MayHaveReplied(req, a.code)

@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // ClusterEnv is the [Env] of a real cluster.
@@ -102,7 +103,9 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 
 // callStepWebhook calls the webhook of a step. Its idempotency key is the same for every leader and every attempt.
 func (env *ClusterEnv) callStepWebhook(ctx context.Context, r *policy.Drill, step int, failed func(code int, err error)) (int, error) {
-	return env.CallWebhook(ctx, drill.Webhook(r, step), failed)
+	named := *r
+	named.Actor = wording.Actor(env.State(), r.Actor)
+	return env.CallWebhook(ctx, drill.Webhook(&named, step), failed)
 }
 
 // residual returns the clients observed at endpoints between two times of the state's clock.
