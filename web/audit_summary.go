@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/web/internal/auditedits"
 )
 
 // entrySummary holds the details that a client needs to describe an audit entry in one line.
@@ -14,11 +15,12 @@ type entrySummary struct {
 	action, target     string // of the control, if there is exactly one
 	scheduled          bool   // the entry created that control, to start later
 	practice           bool
+	run                string // what it did to a drill or a real failover
 }
 
 // summarizeEntry extracts the one-line details from an audit entry and its edits.
 func (s *server) summarizeEntry(state *policy.State, e auditlog.Entry, after map[string]json.RawMessage) entrySummary {
-	summary := entrySummary{reason: e.Reason}
+	summary := entrySummary{reason: e.Reason, run: auditedits.SummarizeRun(state, e, after, s.displayName)}
 	if at := strings.LastIndex(e.Reason, " (by "); at >= 0 && e.Kind == "draft.publish" { // publishing appends the author
 		summary.reason = e.Reason[:at] + s.replaceTokenIDs(e.Reason[at:])
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -22,7 +23,7 @@ var controlMention = regexp.MustCompile(`(the traffic override) c\d[^ ,]*|, ID c
 
 // displayRun is like display for a message of a drill run. It also drops the IDs of controls, which the run outlives.
 func (s *server) displayRun(text string) string {
-	return controlMention.ReplaceAllString(s.display(text), "$1$2")
+	return wording.RunMessage(controlMention.ReplaceAllString(s.display(text), "$1$2"))
 }
 
 // displayAll returns a copy of texts with display applied to each.
@@ -40,7 +41,7 @@ func (s *server) displayProblem(c *gin.Context, p *api.Problem) {
 	if callerOf(c).actor == "" || strings.HasPrefix(c.FullPath(), basePath+"/tokens") {
 		return
 	}
-	p.Detail = s.display(p.Detail)
+	p.Detail = s.display(p.Detail) + s.otherKindHint(p.Detail)
 	p.Sentences = s.displaySentences(p.Sentences)
 	for i := range p.Problems {
 		p.Problems[i].Message = s.display(p.Problems[i].Message)

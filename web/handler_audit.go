@@ -140,6 +140,7 @@ func (s *server) renderAuditEntry(state *policy.State, r auditlog.Record, e audi
 		Kind: e.Kind, Object: e.Object, Reason: summary.reason, Override: e.Override, Revision: e.Revision, Refused: s.display(e.Refusal()),
 		Code: e.Code, Omitted: e.Omitted, Missed: e.Missed, Hash: r.Hash, Edits: []api.Edit{},
 		ObjectName: summary.objectName, Action: summary.action, Target: summary.target, Scheduled: summary.scheduled, Practice: summary.practice,
+		Summary: summary.run,
 	}
 
 	for _, edit := range e.Edits {

@@ -82,14 +82,10 @@ func (s *server) PreviewFailover(c *gin.Context, name string) {
 	ctx, state := c.Request.Context(), s.cfg.Node.State().Clone()
 	state.Clock = s.stateClock() // for freezes and minBetween
 
-	r, err := drill.RealRun(state, name)
-	if err == nil {
-		err = change.CheckProposal(state, change.StartFailover{Plan: name})
-	}
+	r, err := runToPreview(c, state, name)
 
 	var preview change.FailoverPreview
 	if err == nil {
-		r.Actor, r.Person = c.GetString(actorKey), callerOf(c).person
 		preview, err = change.PreviewFailover(state, r)
 	}
 
@@ -105,12 +101,50 @@ func (s *server) PreviewFailover(c *gin.Context, name string) {
 	checks := append(preview.Warnings, s.failoverChecks(ctx, state, &r)...)
 	out := api.Preflight{Plan: name, Steps: s.renderSteps(r.Steps), Checks: s.renderChecks(checks)}
 	out.Ok = !slices.ContainsFunc(checks, func(v policy.DrillCheck) bool { return v.Result == policy.CheckFail })
+	out.Rules = refusingRules(state, &r)
 	for i := range r.Steps {
-		out.Steps[i].Effect = s.displayRun(preview.Effects[i])
+		if r.Steps[i].State == "" {
+			out.Steps[i].Effect = s.displayRun(preview.Effects[i])
+		}
 	}
 
 	effects, _ := comparison.Effects()
 	s.writeJSON(c, http.StatusOK, failoverPreview{out, append([]snapshot.Effect{}, effects...)})
+}
+
+// runToPreview returns a new run of a plan, or the run that the request names. It takes the latter out of state, because the
+// preview goes on in its place.
+func runToPreview(c *gin.Context, state *policy.State, plan string) (policy.Drill, error) {
+	if id := c.Query("run"); id != "" {
+		r, _ := state.Drills.Get(id)
+		if !r.Real || r.Ended() || r.Plan.Name != plan {
+			return r, apierr.Errorf(apierr.NotFound, "plan %s has no real failover %q under way; see meridian failover list", plan, id)
+		}
+
+		state.Drills.Delete(id)
+		return r, nil
+	}
+
+	r, err := drill.RealRun(state, plan)
+	if err != nil {
+		return r, err
+	}
+
+	r.Actor, r.Person = c.GetString(actorKey), callerOf(c).person
+	return r, change.CheckProposal(state, change.StartFailover{Plan: plan})
+}
+
+// refusingRules returns the safety rules that refuse the drains of a real run.
+func refusingRules(state *policy.State, r *policy.Drill) (rules []string) {
+	_, err := drill.CheckDrains(state, r)
+	if refusal, ok := errors.AsType[*apierr.Error](err); ok {
+		for _, p := range refusal.Problems {
+			if p.Rule != "" {
+				rules = append(rules, p.Rule)
+			}
+		}
+	}
+	return rules
 }
 
 // A runChecker is a node whose preflight tells a real run from a drill.

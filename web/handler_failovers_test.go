@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
@@ -91,4 +92,48 @@ func TestFailoverUnderWayWithoutLeader(t *testing.T) {
 	for path, body := range map[string]string{"": realStart, "/d7/retry": "", "/d7/skip": "", "/d7/approve": ""} {
 		r.send("POST", "/drills"+path, body).wantStatus(503).mentions("remaining steps by hand")
 	}
+}
+
+func TestChangesNameAFailoverAndItsStarter(t *testing.T) {
+	r := newLoadedRig(t)
+	pauseFailover(r)
+	r.send("POST", "/drills/d7/abort", "").wantStatus(200)
+
+	run := decode[api.Drill](r.send("GET", "/drills/d7", "").wantStatus(200))
+	drained := "failover d7 (leave) drained region/us-east; started by " + run.ActorName
+	r.send("GET", "/revisions", "").wantStatus(200).mentions(drained)
+	r.send("GET", "/audit", "").wantStatus(200).mentions(drained, "started failover d7 (leave)", "failover d7 (leave) paused", "aborted failover d7 (leave)")
+}
+
+func TestRestOfAFailoverHasAPreview(t *testing.T) {
+	r := newLoadedRig(t)
+	r.send("PUT", "/drill-plans/leave", `{"name":"leave","approvals":1,"evacuate":["region/us-east"]}`).wantStatus(201)
+	r.send("POST", "/drills", realStart).wantStatus(201)
+	leadDrill(r, change.StepDrill{ID: "d7"})
+	r.send("PUT", "/drill-plans/leave", `{"name":"leave","evacuate":["pool/web-eu"]}`).wantStatus(200)
+
+	r.send("GET", "/drill-plans/leave/failover", "").wantStatus(409)
+	r.send("GET", "/drill-plans/leave/failover?run=d6", "").wantStatus(404)
+	r.send("GET", "/drill-plans/leave/failover?run=d7", "").wantStatus(200).mentions("region/us-east", "moves its clients at once", "no safety rule blocks")
+	r.send("GET", "/drills/d7", "").wantStatus(200).mentions("waiting-approval", "waiting for an approval")
+}
+
+func TestPreviewNamesTheRefusingRule(t *testing.T) {
+	r := newLoadedRig(t)
+	r.send("PUT", "/drill-plans/leave", realPlan).wantStatus(201)
+	r.send("PUT", "/safety-rules/keep-all", `{"name":"keep-all","atLeast":{"regions":2}}`).wantStatus(201)
+
+	v := decode[api.Preflight](r.send("GET", "/drill-plans/leave/failover", "").wantStatus(200))
+	if got := fmt.Sprint(v.Rules); v.Ok || got != "[keep-all]" {
+		t.Errorf("the preview is ok: %v, with the rules %s, want it refused by keep-all", v.Ok, got)
+	}
+}
+
+func TestIDOfAnotherKindNamesItsCommand(t *testing.T) {
+	r := newLoadedRig(t)
+	pauseFailover(r)
+	leadDrill(r, change.PutReport{Report: policy.EvacuationReport{ID: "f3", Kind: "failover"}})
+
+	r.send("GET", "/drafts/d7", "").wantStatus(404).mentions("d7 is a real failover, so use: meridian failover show d7")
+	r.send("POST", "/drills/f3/abort", "").wantStatus(404).mentions("f3 is an automatic failover, so use: meridian failover report f3")
 }

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
 	"slices"
@@ -68,7 +69,7 @@ func (s *server) renderRevision(state *policy.State, e auditlog.Entry, after map
 		Reason: summary.reason, Objects: max(len(e.Edits), e.Omitted), Rollback: e.Omitted == 0, Seq: e.Seq,
 		Undo:       e.Revision > oldestRevision(state) && slices.ContainsFunc(e.Edits, change.Undoable),
 		ObjectName: summary.objectName, Action: summary.action, Target: summary.target, Scheduled: summary.scheduled, Practice: summary.practice,
-		Summary: auditedits.Summarize(e, after), Routine: routine,
+		Summary: cmp.Or(summary.run, auditedits.Summarize(e, after)), Routine: routine,
 	}
 }
 

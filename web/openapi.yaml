@@ -1574,6 +1574,8 @@ paths:
       tags: [drills]
       summary: Preview a plan as a real failover
       description: Changes nothing, and needs no leader. Waits up to 1 second for the other nodes.
+      parameters:
+        - {name: run, in: query, description: 'The ID of a real failover of this plan that is under way. The preview is then of its remaining steps, as an approver needs it.', schema: {type: string}}
       responses:
         '200':
           description: The checks, the steps that would run, and their effect on clients.
@@ -6444,7 +6446,7 @@ components:
         rto: {type: string, description: 'With outage: the recovery time objective, 1s to 24h.', examples: [1m]}
         hold: {type: string, x-default: 1m, description: 'With outage: how long it lasts after the TTL window closes, 1s to 12h, 1m by default.', examples: [5m]}
         practice: {type: boolean, x-default: false, description: 'Do the preflight and schedule the steps, but change nothing.'}
-        real: {type: boolean, x-default: false, description: 'Run the plan as a real failover, whose drains stay until a person lifts them. Needs feature level 17.'}
+        real: {type: boolean, x-default: false, description: 'Run the plan as a real failover, whose drains stay until a person undrains. Needs feature level 17.'}
         reason: {type: string, description: 'Why the drill is run, for its report and the audit log. Takes precedence over `X-Reason`.', examples: [weekly CI job]}
       examples: [{"plan": "weekly"}]
     DrillCheck:
@@ -6468,6 +6470,7 @@ components:
         checks: {type: array, items: {$ref: '#/components/schemas/DrillCheck'}, description: The preflight results.}
         steps: {type: array, items: {$ref: '#/components/schemas/DrillStepRun'}, description: The planned steps.}
         effects: {type: array, items: {$ref: '#/components/schemas/Effect'}, description: 'For a real failover: the effect of all its drains and switchovers on answers, for the 100 services that matter most.'}
+        rules: {type: array, items: {type: string}, description: 'For a real failover: the safety rules that refuse its drains, unless an admin overrides them.'}
       examples: [{"plan": "weekly", "ok": true, "checks": [], "steps": []}]
     DrillNote:
       type: object
@@ -7984,7 +7987,7 @@ components:
         practice: {type: boolean, description: The change belongs to a practice run of a drill.}
         routine: {type: string, description: 'The kind of routine work that the change is, if any: `registration` for a server that comes or goes, and `renewal` for the challenge of a certificate.', examples: [registration]}
         reason: {type: string, description: The reason given., examples: ['CHG-4711, more capacity in Frankfurt']}
-        summary: {type: string, description: 'What it changed in the configuration or the zones, in one line. Absent if it changed neither, or was too large to keep.', examples: ['changed pool web: endpoints[a].weight from 1 to 2']}
+        summary: {type: string, description: 'What it changed in the configuration or the zones, or what a drill or a real failover did, in one line. Absent for other changes, and if it was too large to keep.', examples: ['changed pool web: endpoints[a].weight from 1 to 2']}
         objects: {type: integer, description: How many objects it changed., examples: [3]}
         rollback: {type: boolean, description: Whether you can roll back past this revision. False if the change was too large to keep.}
         undo: {type: boolean, description: 'The revision changed the configuration or a zone, so it can be undone unless a later revision conflicts.'}
@@ -8031,6 +8034,7 @@ components:
         target: {type: string, description: 'The target of the control, if the change affects exactly one.', examples: [region/eu-central]}
         scheduled: {type: boolean, description: The change created a control that starts later.}
         practice: {type: boolean, description: The change belongs to a practice run of a drill.}
+        summary: {type: string, description: 'What it did to a drill or a real failover, in one line. Absent for other changes.', examples: ['failover d17 (leave-us) drained region/us-east; started by ci']}
         reason: {type: string, description: The reason given., examples: [maintenance]}
         override: {type: array, description: The safety rules that were overridden., items: {type: string}, examples: [[keep-two]]}
         revision: {type: integer, format: uint64, description: 'The revision created, if any.', examples: [17]}

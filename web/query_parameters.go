@@ -69,6 +69,8 @@ var queryParameters = map[string][]string{
 	"GET /sidecar/sites": {"server"},
 	"GET /events":        {"changes"},
 
+	"GET /drill-plans/:name/failover": {"run"},
+
 	"POST /cluster/step-down": {"to", "from"},
 
 	"PUT /pools/:name":       {"replaceRecords"},

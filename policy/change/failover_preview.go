@@ -20,7 +20,8 @@ type FailoverPreview struct {
 	After    *policy.State       // with the run's drains, and the likely result of its switchovers
 }
 
-// PreviewFailover runs a real failover on a copy of s, with the code that advances a real one. r comes from drill.RealRun.
+// PreviewFailover runs a real failover on a copy of s, with the code that advances a real one. r comes from drill.RealRun,
+// or is under way and has been taken out of s.
 //
 // Whatever a step waits for is taken to come about, and a step that pauses is taken to succeed later. A webhook is taken
 // to change nothing, because its effect is unknown.
@@ -130,9 +131,9 @@ func stepEffect(s *policy.State, r *policy.Drill, i int) string {
 	case st.Kind == policy.StepApproval:
 		return fmt.Sprintf("waits for %d approvals", st.ApprovalsNeeded)
 	case st.Kind == policy.StepPreflight:
-		return "repeats the checks"
+		return "checks that the failover can run"
 	case st.Kind == policy.StepWebhook:
-		return "calls it; Meridian does not know its effect, and cannot undo it"
+		return "calls the webhook, whose effect Meridian cannot foresee or undo"
 	case st.Kind == policy.StepLowerTTL && st.State == policy.StepDone:
 		return "does nothing, because no service has a TTL range"
 	case st.Kind == policy.StepLowerTTL:

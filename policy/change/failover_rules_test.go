@@ -194,7 +194,7 @@ func TestPreviewNamesSwitchovers(t *testing.T) {
 	for _, out := range []policy.DrillStep{stepOut, stepSlowly} {
 		p := newDatabaseFailover(t, policy.DrainSwitchover, planOf(out, window, stepPromote)).preview()
 		wantWords(t, "the drain", p.Effects[1], "switchover of pool db from a, most likely to b")
-		wantWords(t, "the webhook", p.Effects[3], "does not know its effect")
+		wantWords(t, "the webhook", p.Effects[3], "cannot foresee")
 		wantWords(t, "the warning", p.Warnings[0].Text, "only cut off", "second primary")
 		mustEqual(t, "the primary afterwards", p.After.Primaries.Ref("db").Endpoint, "b")
 	}

@@ -45,11 +45,19 @@ func NextActions(s *policy.State, r *policy.Drill) (list []string) {
 
 	switch {
 	case r.Phase == policy.DrillPaused:
-		list = append(list, "To end the run and keep its drains: meridian failover abort "+r.ID)
+		list = append(list, abortText(s, r))
 	case r.Ended():
 		list = append(list, returnText(s, r))
 	}
 	return list
+}
+
+// abortText says how to end a real run, and whether that leaves drains.
+func abortText(s *policy.State, r *policy.Drill) string {
+	if len(Drains(s, r)) == 0 {
+		return "To end the run, which has no drain in force: meridian failover abort " + r.ID
+	}
+	return "To end the run and keep its drains: meridian failover abort " + r.ID
 }
 
 // databaseNotes says which switchovers of a run have failed and, once it has ended, which of its pools have no primary.
@@ -118,7 +126,7 @@ func returnText(s *policy.State, r *policy.Drill) string {
 	if len(commands) == 0 {
 		return "No drain of this run is in force."
 	}
-	return "Its drains stay until a person lifts them. To return the clients, once the old site has current data: " + strings.Join(commands, "; ")
+	return "Its drains stay until you undrain. To return the clients, once the old site has current data: " + strings.Join(commands, "; ")
 }
 
 // undrainArguments returns what to undrain so that a target's clients return. That is the target itself, unless this would

@@ -855,6 +855,11 @@ type AuditEntry struct {
 	// Examples: 42
 	Seq uint64 `json:"seq"`
 
+	// Summary What it did to a drill or a real failover, in one line. Absent for other changes.
+	//
+	// Examples: failover d17 (leave-us) drained region/us-east; started by ci
+	Summary string `json:"summary,omitempty,omitzero"`
+
 	// Target The target of the control, if the change affects exactly one.
 	//
 	// Examples: region/eu-central
@@ -3398,7 +3403,7 @@ type DrillStart struct {
 	// Practice Do the preflight and schedule the steps, but change nothing.
 	Practice bool `json:"practice,omitempty,omitzero"`
 
-	// Real Run the plan as a real failover, whose drains stay until a person lifts them. Needs feature level 17.
+	// Real Run the plan as a real failover, whose drains stay until a person undrains. Needs feature level 17.
 	Real bool `json:"real,omitempty,omitzero"`
 
 	// Reason Why the drill is run, for its report and the audit log. Takes precedence over `X-Reason`.
@@ -6811,6 +6816,9 @@ type Preflight struct {
 	// Plan The name of the plan.
 	Plan string `json:"plan"`
 
+	// Rules For a real failover: the safety rules that refuse its drains, unless an admin overrides them.
+	Rules []string `json:"rules,omitempty,omitzero"`
+
 	// Steps The planned steps.
 	Steps []DrillStepRun `json:"steps"`
 }
@@ -8240,7 +8248,7 @@ type Revision struct {
 	// Examples: 42
 	Seq uint64 `json:"seq"`
 
-	// Summary What it changed in the configuration or the zones, in one line. Absent if it changed neither, or was too large to keep.
+	// Summary What it changed in the configuration or the zones, or what a drill or a real failover did, in one line. Absent for other changes, and if it was too large to keep.
 	//
 	// Examples: changed pool web: endpoints[a].weight from 1 to 2
 	Summary string `json:"summary,omitempty,omitzero"`

@@ -6,7 +6,7 @@ actions:
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/Index')]", remove: true}
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/Until')]", remove: true}
   # These methods were released without arguments, so their filters need a RequestEditorFn too.
-  - {target: "$.paths['/drills','/reports','/drafts','/windows','/audit/node','/notifications/deliveries'].get.parameters", remove: true}
+  - {target: "$.paths['/drills','/drill-plans/{name}/failover','/reports','/drafts','/windows','/audit/node','/notifications/deliveries'].get.parameters", remove: true}
   # Only the reference's own links and search form use its parameters.
   - {target: "$.paths['/docs'].get.parameters", remove: true}
   # These responses keep their field YAML200.

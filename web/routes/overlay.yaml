@@ -6,7 +6,7 @@ actions:
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/Index')]", remove: true}
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/Until')]", remove: true}
   - {target: "$.paths['/docs'].get.parameters", remove: true}
-  - {target: "$.paths['/drills','/reports','/drafts','/windows','/audit/node','/notifications/deliveries'].get.parameters", remove: true}
+  - {target: "$.paths['/drills','/drill-plans/{name}/failover','/reports','/drafts','/windows','/audit/node','/notifications/deliveries'].get.parameters", remove: true}
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/X-Reason')]", remove: true}
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/X-Override')]", remove: true}
   # web/config_objects.go serves the configuration objects of every kind.

@@ -165,6 +165,9 @@ func printAuditEntry(out io.Writer, e api.AuditEntry) {
 	}
 
 	fmt.Fprintln(out, line)
+	if e.Summary != "" {
+		fmt.Fprintf(out, "    %s\n", e.Summary)
+	}
 	if len(e.Override) > 0 {
 		fmt.Fprintf(out, "    overrode safety rules: %s\n", strings.Join(e.Override, ", "))
 	}
@@ -179,6 +182,8 @@ func printAuditEntry(out io.Writer, e api.AuditEntry) {
 	}
 
 	const maxEdits = 10
+	e.Edits = plainEdits(e.Edits)
+
 	var b strings.Builder
 	cli.PrintChanges(&b, cli.LineWidth(out), e.Edits[:min(len(e.Edits), maxEdits)])
 	for edit := range strings.Lines(b.String()) {

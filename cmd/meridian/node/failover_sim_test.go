@@ -254,7 +254,7 @@ func (d *simDay) checkAgainstPreview(r *policy.Drill, preview change.FailoverPre
 	for i, st := range r.Steps {
 		effect := preview.Effects[i]
 		for phrase, happened := range map[string]bool{
-			"calls it":   d.calls[st.Name] > 0,
+			"calls the":  d.calls[st.Name] > 0,
 			"is skipped": st.State == policy.StepSkipped && st.Problem == "",
 			"at once":    st.Kind == policy.StepDrain && st.EndedAt == st.StartedAt,
 			"gradually":  st.Kind == policy.StepDrain && st.EndedAt > st.StartedAt,

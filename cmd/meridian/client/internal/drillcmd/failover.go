@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -20,10 +21,12 @@ func failoverCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "failover",
 		Short: "Run a rehearsed plan in a real outage",
-		Long: `A real failover runs the steps of a drill plan up to its first restore. Its drains stay
-until a person lifts them with meridian undrain. If a step fails, the run pauses and pages.
+		Long: `A real failover runs the steps of a plan up to its first restore. Its drains stay until
+you run meridian undrain. If a step fails, the run pauses and pages.
 
-To only move clients, use meridian drain. To rehearse the plan, use meridian drill.`,
+An automatic failover needs no command: Meridian moves clients by itself when health checks
+fail, and meridian incidents lists those. To only move clients, use meridian drain. To
+rehearse a plan, use meridian drill.`,
 		Example: `  meridian failover start leave-us --reason "us-east is down" --wait
   meridian failover show d17
   meridian failover retry d17`,
@@ -31,8 +34,33 @@ To only move clients, use meridian drain. To rehearse the plan, use meridian dri
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 
-	c.AddCommand(failoverStartCommand(g), failoverListCommand(g), failoverShowCommand(g))
+	c.AddCommand(failoverStartCommand(g), failoverListCommand(g), failoverShowCommand(g), failoverPlansCommand(g), failoverReportCommand(g))
 	c.AddCommand(failoverRetryCommand(g), failoverSkipCommand(g), failoverAbortCommand(g), failoverApproveCommand(g))
+	return c
+}
+
+func failoverPlansCommand(g *cli.GlobalFlags) *cobra.Command {
+	c := drillPlansCommand(g)
+	c.Short = "List the plans, which drills and real failovers share"
+	c.Example = "  meridian failover plans"
+	return c
+}
+
+func failoverReportCommand(g *cli.GlobalFlags) *cobra.Command {
+	c := drillReportCommand(g)
+	c.Short = "Show the report of a real or an automatic failover, or list them"
+	c.Long = `Print a report as Markdown, or with --as html, as a self-contained page.
+
+Without an ID, list the reports of real failovers (d17), automatic failovers (f17) and
+promotions of databases (p17).`
+	c.Example = "  meridian failover report\n  meridian failover report d17"
+
+	c.PreRunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) > 0 || cmd.Flags().Changed("kind") {
+			return nil
+		}
+		return cmd.Flags().Set("kind", "failover")
+	}
 	return c
 }
 
@@ -50,7 +78,7 @@ safety rules apply. Its other conditions only warn.
 
 --wait follows the run, and exits with 1 if it pauses or is aborted. Ctrl-C only stops watching.`,
 		Example: "  meridian failover start leave-us --dry-run\n  meridian failover start leave-us --reason \"us-east is down\" --wait",
-		Args:    cli.ExactlyOneArg("PLAN", "a plan's name from meridian drill plans"),
+		Args:    cli.ExactlyOneArg("PLAN", "a plan's name from meridian failover plans"),
 
 		ValidArgsFunction: cli.CompleteArgs(g, drillPlanNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -77,7 +105,7 @@ safety rules apply. Its other conditions only warn.
 			if err := preview(); err != nil && (!yes || cli.IsErrorKind(err, "not-found")) {
 				return err
 			}
-			if err := cli.Confirm(cmd, yes, "This is a real failover. Its drains stay until a person lifts them."); err != nil {
+			if err := cli.Confirm(cmd, yes, "This is a real failover. Its drains stay until you undrain."); err != nil {
 				return err
 			}
 
@@ -134,13 +162,7 @@ func previewFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 	cli.PrintTableWithin(out, math.MaxInt, []string{"STEP", "WHAT", "EFFECT"}, rows)
 	fmt.Fprintln(out)
 
-	if len(v.Effects) > 0 {
-		cli.PrintEffects(out, v.Effects)
-	} else {
-		fmt.Fprintln(out, "Its drains change no answer now, but keep clients from returning to their targets.")
-	}
-
-	printCheckWarnings(out, v.Checks)
+	printOutlook(out, v)
 	fmt.Fprintln(out)
 
 	for _, c := range slices.Backward(v.Checks) {
@@ -148,6 +170,8 @@ func previewFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 		case c.Result != "fail":
 		case c.Name != drill.CheckSafety:
 			return fmt.Errorf("the failover cannot start, because the %s check failed; the last warning says what to do", c.Name)
+		case len(g.Override) == 0 && len(v.Rules) > 0:
+			return fmt.Errorf("the failover would be refused; remove the cause, or have an admin add --override %s", strings.Join(v.Rules, " --override "))
 		case len(g.Override) == 0:
 			return errors.New("the failover would be refused; remove the cause, or have an admin add --override RULE if that is a safety rule")
 		default:
@@ -155,6 +179,20 @@ func previewFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 		}
 	}
 	return nil
+}
+
+// printOutlook prints what a preview foresees for clients, and its warnings.
+func printOutlook(out io.Writer, v api.Preflight) {
+	switch {
+	case len(v.Effects) > 0:
+		cli.PrintEffects(out, v.Effects)
+	case slices.ContainsFunc(v.Steps, func(st api.DrillStepRun) bool { return st.Kind == policy.StepDrain }):
+		fmt.Fprintln(out, "Its drains change no answer now, but keep clients from returning to their targets.")
+	default:
+		fmt.Fprintln(out, "It drains nothing, so it changes no answer by itself.")
+	}
+
+	printCheckWarnings(out, v.Checks)
 }
 
 // printCheckWarnings prints the checks that did not pass.

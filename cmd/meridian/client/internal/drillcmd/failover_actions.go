@@ -23,8 +23,8 @@ func failoverRetryCommand(g *cli.GlobalFlags) *cobra.Command {
 		return conn.RetryDrillStep(ctx, id, &params)
 	})
 
-	c.Short = "Retry the step at which a failover is paused"
-	c.Long = `Retry the step at which a failover is paused. A webhook gets a new Idempotency-Key, so its
+	c.Short = "Retry the step at which a real failover is paused"
+	c.Long = `Retry the step at which a real failover is paused. A webhook gets a new Idempotency-Key, so its
 receiver acts again. meridian failover show says whether the earlier call may have acted.`
 
 	c.Flags().StringVar(&params.Step, "step", "", stepUsage)
@@ -39,8 +39,8 @@ func failoverSkipCommand(g *cli.GlobalFlags) *cobra.Command {
 		return conn.SkipDrillStep(ctx, id, &params)
 	})
 
-	c.Short = "Go on without a step of a failover that is paused or still running"
-	c.Long = `Go on without the step at which a failover is paused, or with --step, without one that is still
+	c.Short = "Go on without a step of a real failover that is paused or still running"
+	c.Long = `Go on without the step at which a real failover is paused, or with --step, without one that is still
 running. If its webhook is being called, Meridian hangs up, but the call may still act.`
 
 	c.Flags().StringVar(&params.Step, "step", "", stepUsage+", or to skip one that is still running")
@@ -52,7 +52,7 @@ func failoverAbortCommand(g *cli.GlobalFlags) *cobra.Command {
 		return conn.AbortDrill(ctx, id, nil)
 	})
 
-	c.Short = "End a failover, and keep its drains"
+	c.Short = "End a real failover, and keep its drains"
 	return c
 }
 
@@ -61,7 +61,7 @@ func failoverApproveCommand(g *cli.GlobalFlags) *cobra.Command {
 		return conn.ApproveDrill(ctx, id, nil)
 	})
 
-	c.Short = "Approve someone else's failover so it can continue"
+	c.Short = "Approve someone else's real failover so it can continue"
 	return c
 }
 

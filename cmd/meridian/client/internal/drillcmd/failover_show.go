@@ -7,12 +7,15 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -26,8 +29,15 @@ const (
 var (
 	failoverID = cli.ExactlyOneArg("ID", "a run's ID from meridian failover list")
 
-	errNotReal = errors.New("that run is a drill, and not a real failover; use meridian drill")
+	windowOpen = regexp.MustCompile(`^the TTL window closes in (\S+), when [^;]*`)
+
+	errNotReal = errors.New("is a drill, and not a real failover")
 )
+
+// notReal returns the error for the ID of a drill.
+func notReal(id string) error {
+	return fmt.Errorf("%s %w; use meridian drill, as in: meridian drill show %[1]s", id, errNotReal)
+}
 
 func listFailovers(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 	return conn.ListDrills(ctx, func(_ context.Context, req *http.Request) error {
@@ -39,7 +49,7 @@ func listFailovers(ctx context.Context, conn *cli.Connection) (*http.Response, e
 func getFailover(ctx context.Context, conn *cli.Connection, id string) (api.Drill, error) {
 	r, _, err := cli.Decode[api.Drill](cli.ReadResponse(conn.GetDrill(ctx, id)))
 	if err == nil && !r.Real {
-		err = errNotReal
+		err = notReal(id)
 	}
 	return r, err
 }
@@ -69,6 +79,7 @@ func failoverListCommand(g *cli.GlobalFlags) *cobra.Command {
 				}
 				cli.PrintTable(out, []string{"ID", "PLAN", "STARTED", "BY", "PHASE", "REASON"}, rows)
 				cli.PrintFull(out, list.Full, "runs")
+				fmt.Fprintln(out, "\nThis lists real failovers, which people start. For automatic failovers, see: meridian incidents")
 			})
 		},
 	}
@@ -77,21 +88,18 @@ func failoverListCommand(g *cli.GlobalFlags) *cobra.Command {
 func failoverShowCommand(g *cli.GlobalFlags) *cobra.Command {
 	var wait bool
 	c := &cobra.Command{
-		Use: "show ID", Short: "Show a failover's steps, and what to do next",
+		Use: "show ID", Short: "Show a real failover's steps, and what to do next",
 		Example: "  meridian failover show d17\n  meridian failover show d17 --wait",
 		Args:    failoverID, ValidArgsFunction: cli.CompleteArgs(g, openFailoverNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !wait {
-				return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
-					return conn.GetDrill(ctx, args[0])
-				}, printDrill)
-			}
-
 			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
-			return followFailover(cmd, g, conn, args[0])
+			if wait {
+				return followFailover(cmd, g, conn, args[0])
+			}
+			return showFailover(cmd, g, conn, args[0])
 		},
 	}
 
@@ -99,7 +107,90 @@ func failoverShowCommand(g *cli.GlobalFlags) *cobra.Command {
 	return c
 }
 
+// showFailover prints a run, what its clients get now, and what to do next.
+func showFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, id string) error {
+	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	r, res, err := cli.Decode[api.Drill](cli.ReadResponse(conn.GetDrill(ctx, id)))
+	if err != nil {
+		return err
+	}
+	if done, err := g.PrintStructured(out, res.Body); done || err != nil {
+		return err
+	}
+
+	if !r.Real {
+		printDrill(out, r)
+		fmt.Fprintf(out, "\n%v\n", notReal(id))
+		return nil
+	}
+
+	printFailoverSteps(out, r)
+	if r.Phase == policy.DrillApproval {
+		printApprovalOutlook(ctx, out, conn, r)
+	}
+
+	printClients(ctx, out, conn, r)
+	printNext(out, r)
+	return nil
+}
+
+// printApprovalOutlook prints what the rest of a run would do to clients. It prints nothing if the node cannot tell.
+func printApprovalOutlook(ctx context.Context, out io.Writer, conn *cli.Connection, r api.Drill) {
+	v, _, err := cli.Decode[api.Preflight](cli.ReadResponse(conn.PreviewFailover(ctx, r.Plan.Name, func(_ context.Context, req *http.Request) error {
+		req.URL.RawQuery = "run=" + r.Id
+		return nil
+	})))
+	if err != nil {
+		return
+	}
+
+	fmt.Fprintln(out, "\nIf it is approved now:")
+	printOutlook(out, v)
+	fmt.Fprintln(out)
+}
+
+// printClients prints what clients get now, as the node assesses it. For a run that is done, it first says so, because that
+// is good news only if the services work.
+func printClients(ctx context.Context, out io.Writer, conn *cli.Connection, r api.Drill) {
+	status, _, err := cli.Decode[api.StatusReport](cli.ReadResponse(conn.GetStatus(ctx, nil)))
+	if err != nil {
+		status.Headline = "not measured, because the status could not be read"
+	}
+
+	trouble := serviceTrouble(&status)
+	switch {
+	case r.Phase != api.DrillPhaseDone:
+	case trouble == "":
+		fmt.Fprintf(out, "Failover %s is done.\n", r.Id)
+	default:
+		fmt.Fprintf(out, "Failover %s has run its steps, but %s. See: meridian status\n", r.Id, trouble)
+	}
+	fmt.Fprintf(out, "Now: %s.\n", strings.TrimSuffix(status.Headline, "."))
+}
+
+// serviceTrouble says why not all services are known to work, or returns "". Being on a fallback is no trouble.
+func serviceTrouble(status *api.StatusReport) string {
+	switch n := status.Services; {
+	case n.Down == 1:
+		return "a service is down"
+	case n.Down > 1:
+		return fmt.Sprintf("%d services are down", n.Down)
+	case n.Degraded > 0 || status.Tone == "down":
+		return "some clients get errors"
+	case !status.Current || n.Unknown+n.Unmonitored > 0:
+		return "the health of some services is not measured"
+	}
+	return ""
+}
+
+// printFailover prints a real run for a command that was asked for a drill.
 func printFailover(out io.Writer, r api.Drill) {
+	printFailoverSteps(out, r)
+	fmt.Fprintf(out, "This is a real failover. For what its clients get now, use: meridian failover show %s\n", r.Id)
+	printNext(out, r)
+}
+
+func printFailoverSteps(out io.Writer, r api.Drill) {
 	fmt.Fprintf(out, "%s  real failover with plan %s: %s\n", r.Id, r.Plan.Name, r.Phase)
 	fmt.Fprintf(out, "Started by %s, %s: %s\n\n", cmp.Or(r.ActorName, r.Actor), cli.FormatTime(r.CreatedAt), r.Reason)
 
@@ -115,7 +206,6 @@ func printFailover(out io.Writer, r api.Drill) {
 			fmt.Fprintf(out, "Step %s waits for %s.\n", st.Name, st.WaitingFor)
 		}
 	}
-	printNext(out, r)
 }
 
 // printNext prints why a run has stopped, and what an operator can do now.
@@ -156,7 +246,7 @@ func followFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection
 
 		if r.Over || r.Phase == api.DrillPhasePaused {
 			_, err := g.PrintStructuredValue(cmd.OutOrStdout(), r)
-			return cmp.Or(printFailoverEnd(out, r), err)
+			return cmp.Or(printFailoverEnd(ctx, out, conn, r), err)
 		}
 
 		select {
@@ -170,11 +260,8 @@ func followFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection
 // failoverEvents returns a line for each event of a run so far, for an approval that it waits for, and for stalled steps.
 func failoverEvents(r api.Drill) (lines []string) {
 	for _, n := range r.Timeline {
-		if n.Code == "step-started" {
-			n.Text += " started"
-		}
-		if n.Code != "ended" {
-			lines = append(lines, n.At.UTC().Format("15:04:05.0")+"  "+n.Text)
+		if text := failoverEventText(r, n); text != "" {
+			lines = append(lines, n.At.UTC().Format("15:04:05.0")+"  "+text)
 		}
 	}
 
@@ -190,15 +277,26 @@ func failoverEvents(r api.Drill) (lines []string) {
 	return lines
 }
 
-// printFailoverEnd prints the result of a run that has ended or paused, and returns an error unless it is done.
-func printFailoverEnd(out io.Writer, r api.Drill) (err error) {
-	printBypasses(out, r)
-	if r.Phase == api.DrillPhaseDone {
-		fmt.Fprintf(out, "Failover %s is done.\n", r.Id)
-	} else {
-		err = fmt.Errorf("failover %s has not completed: %s", r.Id, cmp.Or(r.Problem, "it is paused"))
+// failoverEventText returns the line for an entry of a real run's timeline, or "" if another line says the same.
+func failoverEventText(r api.Drill, n api.DrillNote) string {
+	switch n.Code {
+	case "awaiting-approval", "paused":
+		return ""
+	case "window-open":
+		return windowOpen.ReplaceAllString(n.Text, "cached answers expire in $1")
 	}
+	return eventText(r, n)
+}
 
+// printFailoverEnd prints the result of a run that has ended or paused, and returns an error unless it is done.
+func printFailoverEnd(ctx context.Context, out io.Writer, conn *cli.Connection, r api.Drill) error {
+	fmt.Fprintln(out)
+	printBypasses(out, r)
+	printClients(ctx, out, conn, r)
 	printNext(out, r)
-	return err
+
+	if r.Phase != api.DrillPhaseDone {
+		return fmt.Errorf("failover %s has not completed: %s", r.Id, cmp.Or(r.Problem, "it is paused"))
+	}
+	return nil
 }

@@ -70,7 +70,7 @@ func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *cli.Connect
 	}
 
 	if r.Real {
-		return printFailoverEnd(out, r)
+		return printFailoverEnd(ctx, out, conn, r)
 	}
 
 	var report api.Report
