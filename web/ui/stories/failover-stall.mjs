@@ -42,5 +42,10 @@ export default {
       await s.sees(page.getByRole('alert', { name: 'Failover complete' }))
       assert.equal(calls, 1)
     })
+
+    await s.step('the overview’s changes say who started it', async () => {
+      await s.go(page, '/')
+      await s.sees(page.getByText(`failover ${id} (leave-us) drained region/us-east; started by bootstrap`))
+    })
   },
 }

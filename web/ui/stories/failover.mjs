@@ -1,15 +1,84 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { json } from 'node:stream/consumers'
 
-/** Stores a plan with three webhooks, whose receiver refuses every path that is not in `working`. */
+/**
+ * Stores a plan with three webhooks, whose receiver refuses every path that is not in `working`. It returns the actors that the
+ * calls have named.
+ */
 async function addPlan(s, working) {
-  const receiver = createServer((request, response) => response.writeHead(working.has(request.url) ? 200 : 409).end())
+  const actors = new Set()
+  const receiver = createServer(async (request, response) => {
+    actors.add((await json(request)).actor)
+    response.writeHead(working.has(request.url) ? 200 : 409).end('pg2 lags by 42 s')
+  })
   await once(receiver.listen(0, '127.0.0.1').unref(), 'listening')
 
   const call = (name) => ({ name, webhook: { url: `http://127.0.0.1:${receiver.address().port}/${name}` } })
   const steps = [{ name: 'out', drain: ['region/us-east'] }, call('promote'), call('scale'), call('announce')]
   await s.put('PUT', '/drill-plans/leave-us', { name: 'leave-us', steps })
+  return actors
+}
+
+/** Follows a run that a safety rule refuses and that needs approval, until its service is down. */
+async function guardedRun(s, admin) {
+  const carl = { name: 'carl', password: 'carl-has-a-password' }
+  const steps = [{ name: 'out', drain: ['region/eu-central'] }]
+  await s.put('POST', '/users', { ...carl, role: 'operator' })
+  await s.put('PUT', '/drill-plans/leave-eu', { name: 'leave-eu', approvals: 1, steps })
+  await s.put('PUT', '/safety-rules/keep-all', { name: 'keep-all', atLeast: { regions: 3 } })
+  const operator = await s.login(carl)
+
+  await s.step('the dialog names the override before anything is submitted', async () => {
+    await s.go(operator, '/drills/plans/leave-eu')
+    const box = await s.open(operator, 'Fail over')
+    await s.sees(box.getByText('An admin can override the safety rule keep-all.'))
+
+    await s.go(admin, '/drills/plans/leave-eu')
+    await s.confirm(admin, 'Fail over', {
+      reason: 'fire',
+      async fill(box) {
+        await box.getByLabel('Override the safety rule keep-all').check()
+        await s.look(admin, 'override')
+      },
+    })
+  })
+
+  await s.step('a run that needs approval shows no clock, and its approver sees who moves', async () => {
+    await s.sees(admin.getByRole('alert', { name: 'Waiting for approval' }).getByText('It has no drain in force.'))
+    assert.equal(await admin.getByRole('timer').count(), 0)
+    await s.look(admin, 'approval')
+
+    await s.go(operator, new URL(admin.url()).pathname)
+    await s.confirm(operator, 'Approve', {
+      async fill(box) {
+        await s.sees(box.getByText('of all clients get a different answer'))
+        await s.sees(box.getByText('its drains may break these safety rules: keep-all'))
+        await s.look(operator, 'approve')
+      },
+    })
+    await s.sees(admin.getByRole('alert', { name: 'Failover complete' }))
+    await s.look(admin, 'complete')
+  })
+
+  await s.step('it is no good news once the service is down', async () => {
+    await s.world.faults('break', 'eu-central')
+    await s.world.faults('break', 'ap-southeast')
+    await s.sees(admin.getByRole('alert', { name: 'has run its steps, but a service is down' }))
+    await s.look(admin, 'down')
+
+    await admin.getByRole('link', { name: 'View report' }).click()
+    await s.sees(admin.getByText('Report of a real failover'))
+    await s.sees(admin.getByText('done; a service is down'))
+    await s.look(admin, 'down-report')
+
+    await s.go(admin, '/drills')
+    await s.sees(admin.getByText('done; a service is down'))
+    await s.go(admin, '/')
+    await s.sees(admin.getByText('(leave-eu) drained region/eu-central; started by bootstrap'))
+    await s.look(admin, 'changes')
+  })
 }
 
 /** Checks on every page that the dead region is both down and kept out, and returns to the run. */
@@ -42,7 +111,7 @@ export default {
   order: 9,
   async run(s) {
     const working = new Set()
-    await addPlan(s, working)
+    const actors = await addPlan(s, working)
     await s.world.faults('break', 'us-east')
 
     const page = await s.login()
@@ -62,6 +131,8 @@ export default {
 
     await s.step('one failed step is retried, and the next is skipped', async () => {
       await paused('promote')
+      await s.sees(page.getByText('409 Conflict: pg2 lags by 42 s'))
+      assert.deepEqual([...actors], ['bootstrap'])
       await s.look(page, 'paused')
       working.add('/promote')
       await s.confirm(page, 'Retry')
@@ -106,5 +177,7 @@ export default {
       await s.sees(page.getByText('leave-us: us-east is down'))
       await s.look(page, 'list')
     })
+
+    await guardedRun(s, page)
   },
 }

@@ -1,6 +1,6 @@
-/** A runbook is written step by step: what is wrong is told at its step, and order is by keys too. */
+/** A plan is written step by step: what is wrong is told at its step, and order is by keys too. */
 export default {
-  title: 'write a runbook', variants: true, order: 6,
+  title: 'write a plan’s own steps', variants: true, order: 6,
   async run(s) {
     const page = await s.login()
     const step = (n) => page.getByRole('listitem', { name: new RegExp(`^Step ${n},`) })
@@ -34,7 +34,8 @@ export default {
     await s.step('it is saved as it was written, and its page shows it', async () => {
       await page.getByLabel('Reason').fill('rehearsal')
       await page.getByRole('button', { name: 'Save, then preflight' }).click()
-      await s.sees(page.getByText('3-step runbook'))
+      await s.sees(page.getByText('3-step plan'))
+      await s.gone(page.getByText(/runbook/i))
       const { body } = await s.put('GET', '/drill-plans/away')
       const want = [{ name: 'drain', drain: ['region/eu-central'] }, { name: 'wait', wait: '5s' }, { name: 'in-parallel', parallel: [{ name: 'ttl-window', window: true }, { name: 'wait-2', wait: '5m' }] }]
       const got = JSON.parse(JSON.stringify(body.steps))
@@ -45,7 +46,7 @@ export default {
       await page.getByRole('button', { name: 'Remove step 3', exact: true }).click()
       await page.getByLabel('Reason').fill('shorter')
       await page.getByRole('button', { name: 'Save, then preflight' }).click()
-      await s.sees(page.getByText('2-step runbook'))
+      await s.sees(page.getByText('2-step plan'))
       await s.put('DELETE', '/drill-plans/away')
     })
   },

@@ -33,7 +33,7 @@ export const pages = [
   { to: '/changes', label: 'Changes', key: 'c', icon: IconChange, about: 'Drafts, history, rollback and audit log' },
   { to: '/what-if', label: 'What-if', key: 'w', icon: IconWhatIf, about: 'Which answer a client gets, and why' },
   { to: '/capacity', label: 'Capacity', key: 'l', icon: IconCapacity, about: 'Predicted load if a region or provider fails' },
-  { to: '/drills', label: 'Drills', key: 'd', icon: IconDrill, about: 'Failover rehearsals and reports' },
+  { to: '/drills', label: 'Drills, failovers', key: 'd', icon: IconDrill, about: 'Plans, their drills and real failovers, and reports' },
   { to: '/safety-rules', label: 'Safety rules', key: 'f', icon: IconSafety, about: 'Rules that block risky drains and changes' },
   { to: '/cluster', label: 'Cluster', key: 'n', icon: IconCluster, about: 'Meridian’s nodes, their leader and replication lag' },
   { to: '/queries', label: 'Queries', key: 'q', icon: IconQueries, about: 'A live sample of DNS queries' },

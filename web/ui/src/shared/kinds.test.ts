@@ -3,7 +3,8 @@ import { expect, test } from 'vitest'
 import { changeText } from './kinds'
 
 test.each([
-  [{ kind: 'drill.step', object: 'drill/d19922' }, 'run d19922 advanced'],
+  [{ kind: 'drill.step', object: 'drill/d19922' }, 'run d19922 went on'],
+  [{ kind: 'drill.step', summary: 'failover d7 (leave) paused' }, 'failover d7 (leave) paused'],
   [{ kind: 'control.put', action: 'drain', target: 'region/eu-central' }, 'drained eu-central'],
   [{ kind: 'control.put', action: 'force-down', target: 'endpoint/web/a' }, 'forced server a of pool web down'],
   [{ kind: 'control.put', action: 'drain', target: 'endpoint/web/server-1' }, 'drained a server of pool web'],

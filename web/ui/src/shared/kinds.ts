@@ -63,9 +63,9 @@ const phrases: Record<string, string> = {
   'drill.outage': 'simulated an outage of %',
   'drill.detect': 'a simulated outage was detected',
   'drill.progress': 'run % recorded its progress',
-  'drill.judge': 'run % recorded a finding',
-  'drill.step': 'run % advanced',
-  'drill.result': 'run % recorded a result',
+  'drill.judge': 'run % checked how its clients fare',
+  'drill.step': 'run % went on',
+  'drill.result': 'run % finished a step',
   'drill.approve': 'approved run %',
   'drill.abort': 'aborted run %',
   'drill.schedule': 'scheduled the next run of %',
@@ -133,8 +133,9 @@ function pastTarget(target: string): string {
   return kind === 'endpoint' ? `${pastServer(name)} of pool ${pool}` : targetText(target)
 }
 
-/** What a change did: "drained eu-central", "run d7 advanced". An unknown kind is shown as the API names it. */
+/** What a change did: "drained eu-central", "saved draft d7". An unknown kind is shown as the API names it. */
 export function changeText({ kind, object, objectName, action, target, scheduled, summary }: Change): string {
+  if (summary && /^(drill|failover)\./.test(kind)) return summary
   if (summary) return edits.test(kind) ? plainSummary(summary) : `${did(kind)}: ${plainSummary(summary)}`
   if (scheduled && target && kind === 'control.put')
     return `scheduled ${action === 'drain' ? 'a drain' : 'an override'} for ${pastTarget(target)}`

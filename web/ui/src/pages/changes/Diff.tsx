@@ -4,6 +4,7 @@ import { memo, useMemo, useState } from 'react'
 
 import { count } from '../../shared/number'
 import css from './Changes.module.css'
+import { plainEdits } from './plainEdits'
 import { type Edit, byObject, lines } from './words'
 
 const most = 25 // differences at first, and how many more at a time
@@ -12,9 +13,10 @@ const mostNarrow = 8 // so that what comes after them on a phone is not far
 const opWord = { add: 'added', remove: 'removed', change: 'changed' }
 
 /** What differs, object by object and field by field. */
-export const Diff = memo(function Diff({ edits, more, none = 'No changes.' }: { edits: readonly Edit[]; more?: number; none?: string }) {
+export const Diff = memo(function Diff({ edits: stored, more, none = 'No changes.' }: { edits: readonly Edit[]; more?: number; none?: string }) {
   const step = useMediaQuery('(max-width: 48em)', false, { getInitialValueInEffect: false }) ? mostNarrow : most
   const [limit, setLimit] = useState(step)
+  const edits = useMemo(() => plainEdits(stored), [stored])
   const objects = useMemo(() => byObject(edits.slice(0, limit)), [edits, limit])
   if (edits.length === 0) return <Text size="sm" c="dimmed">{none}</Text>
   return (

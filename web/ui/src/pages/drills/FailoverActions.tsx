@@ -5,9 +5,12 @@ import { useState } from 'react'
 import { write } from '../../api/client'
 import { useSession } from '../../api/guard'
 import { get, useWrite } from '../../api/queries'
+import { Actor } from '../../shared/Actor'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { flags } from '../../shared/controlPlan'
 import { because } from '../../shared/CopyAs'
+import { Time } from '../../shared/Time'
+import { FailoverOutlook } from './FailoverOutlook'
 import type { Drill, StepRun } from './words'
 
 const touches = ['/drills', '/controls', '/status'] as const
@@ -15,6 +18,28 @@ const touches = ['/drills', '/controls', '/status'] as const
 interface StepProps {
   run: Drill
   step: StepRun
+}
+
+const drainsText = (run: Drill) => (run.drains?.length ? 'Its drains stay.' : 'It has no drain in force.')
+
+/** A step that waits for people to approve the run. */
+export function AwaitedApproval({ run, step }: StepProps) {
+  return (
+    <Alert variant="light" color="yellow" title="Waiting for approval">
+      <Stack gap="xs">
+        <Text size="sm">
+          Somebody other than <Actor id={run.actor} name={run.actorName} /> must approve this run, here or with{' '}
+          <code>{`meridian failover approve ${run.id}`}</code>. It has {step.approvedBy?.length ?? 0} of{' '}
+          {step.approvals} approvals. {drainsText(run)}
+        </Text>
+        {step.until && (
+          <Text size="sm">
+            This step times out <Time at={step.until} />.
+          </Text>
+        )}
+      </Stack>
+    </Alert>
+  )
 }
 
 /** A step that has failed, with the ways to go on. */
@@ -25,7 +50,7 @@ export function PausedStep({ run, step }: StepProps) {
         <Text size="sm">
           <b>Cause:</b> {step.problem}
         </Text>
-        <Text size="sm">The run waits for you, and its drains stay.</Text>
+        <Text size="sm">The run waits for you. {drainsText(run)}</Text>
         <Group gap="xs">
           <Retry run={run} step={step} />
           {step.kind === 'drain' && <Retry run={run} step={step} force />}
@@ -103,7 +128,9 @@ function Retry({ run, step, force }: StepProps & { force?: boolean }) {
 function RuleChoice({ chosen, set }: { chosen: string[]; set: (rules: string[]) => void }) {
   const admin = useSession().data?.body.role === 'admin'
   const rules = useQuery(get('/safety-rules')).data?.body.items.map((rule) => rule.name) ?? []
-  if (!admin || rules.length === 0) return null
+  if (rules.length === 0) return null
+  if (!admin)
+    return <Text size="sm">If a safety rule refuses the step, an admin can retry it and override the rule.</Text>
 
   return <MultiSelect label="Safety rules to override" data={rules} value={chosen} onChange={set} />
 }
@@ -144,7 +171,7 @@ export function Abort({ run }: { run: Drill }) {
       does={(why) => ({ cli: `failover abort ${run.id}${because(why)}` })}
       run={(reason) => abort.mutateAsync(reason)}
     >
-      <Text size="sm">No further step runs. The drains stay, and nothing that a webhook did is undone.</Text>
+      <Text size="sm">No further step runs, and nothing that a webhook did is undone. {drainsText(run)}</Text>
       <CallsInFlight steps={run.steps} />
     </ConfirmAction>
   )
@@ -171,8 +198,9 @@ export function Approve({ run }: { run: Drill }) {
     >
       <Text size="sm">
         This is not a drill. It goes on once it has enough approvals, and has {step.approvedBy?.length ?? 0} of{' '}
-        {step.approvals}.
+        {step.approvals}. These steps follow:
       </Text>
+      <FailoverOutlook plan={run.plan.name} run={run.id} />
     </ConfirmAction>
   )
 }

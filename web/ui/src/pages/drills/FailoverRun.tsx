@@ -10,11 +10,12 @@ import { Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { Time } from '../../shared/Time'
 import { Advice } from './Advice'
+import { ClientsNow, FailoverPhase, useAssessment } from './ClientsNow'
 import { Countdown } from './Clock'
 import css from './Drills.module.css'
 import { PlanName } from './EditPlan'
-import { Abort, Approve, PausedStep, Skip, StalledStep } from './FailoverActions'
-import { Result } from './Result'
+import { Abort, Approve, AwaitedApproval, PausedStep, Skip, StalledStep } from './FailoverActions'
+import { doneResult } from './failoverResult'
 import { Bypass, RunChecks } from './RunChecks'
 import { Notes, Steps } from './Steps'
 import type { Drill } from './words'
@@ -23,12 +24,13 @@ const guardKinds = new Set(['approval', 'preflight'])
 
 /** The page of a real failover. It leads with what an operator has to decide. */
 export function FailoverRun({ run }: { run: Drill }) {
+  const approval = run.steps.find((step) => step.state === 'running' && step.kind === 'approval')
   const waiting = run.steps.find((step) => step.state === 'running' && !step.stalled && !guardKinds.has(step.kind))
 
   return (
     <Page
       title={`Real failover: ${run.plan.title || run.plan.name}`}
-      status={<Result phase={run.phase} size="md" />}
+      status={<FailoverPhase phase={run.phase} size="md" />}
       manual="failover"
       lead={run.reason}
       actions={
@@ -49,8 +51,9 @@ export function FailoverRun({ run }: { run: Drill }) {
         .map((step) => (
           <StalledStep key={step.name} run={run} step={step} />
         ))}
-      {run.over && <Outcome run={run} />}
-      {run.steps.some((step) => step.state === 'running') && (
+      {approval && <AwaitedApproval run={run} step={approval} />}
+      {run.over ? <Outcome run={run} /> : <ClientsNow />}
+      {run.steps.some((step) => step.state === 'running' && step.kind !== 'approval') && (
         <Panel
           className={`panel ${css.running}`}
           title="Current step"
@@ -97,7 +100,7 @@ export function FailoverRun({ run }: { run: Drill }) {
         </div>
         <div>
           <Panel title="Timeline">
-            <Notes notes={run.timeline} newest={!run.over} />
+            <Notes notes={run.timeline} />
           </Panel>
         </div>
       </div>
@@ -105,16 +108,23 @@ export function FailoverRun({ run }: { run: Drill }) {
   )
 }
 
-/** How a run ended, and how to return its clients. */
+const outcomeColor = { up: 'green', degraded: 'yellow', down: 'red', drained: 'gray', unknown: 'gray' } as const
+
+/** How a run ended, what clients get now, and how to return its clients. */
 function Outcome({ run }: { run: Drill }) {
   const controls = useQuery(get('/controls')).data?.body.items ?? []
   const targets = controls.filter((c) => run.drains?.includes(c.id)).map((c) => c.target)
   const drains = controls.filter((c) => c.action === 'drain' && !c.local && targets.includes(c.target))
+  const { state, trouble } = doneResult(useAssessment())
+
   const done = run.phase === 'done'
+  const doneTitle = trouble ? `Failover ${run.id} has run its steps, but ${trouble}` : 'Failover complete'
+  const color = outcomeColor[done || state === 'down' ? state : 'degraded']
 
   return (
-    <Alert variant="light" color={done ? 'green' : 'yellow'} title={done ? 'Failover complete' : 'Failover aborted'}>
+    <Alert variant="light" color={color} title={done ? doneTitle : 'Failover aborted'}>
       <Stack gap="xs">
+        <ClientsNow />
         {run.problem && <Text size="sm">{run.problem}</Text>}
         {run.next?.map((text) => (
           <Advice key={text} text={text} />

@@ -1,12 +1,13 @@
 import { Group, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 
+import { Actor } from '../../shared/Actor'
 import { Go } from '../../shared/Go'
 import { Panel } from '../../shared/Panel'
 import { Time } from '../../shared/Time'
 import { Advice } from './Advice'
+import { FailoverPhase } from './ClientsNow'
 import { runsQuery } from './history'
-import { Result } from './Result'
 
 const mostEnded = 5
 
@@ -26,15 +27,18 @@ export function Failovers({ plan, open }: { plan?: string; open?: boolean }) {
                 <Go to="/drills/$id" params={{ id: run.id }} className="mono">
                   {run.id}
                 </Go>
-                <Result phase={run.phase} />
+                <FailoverPhase phase={run.phase} />
                 <Text size="sm">
                   {run.plan.name}: {run.reason}
                 </Text>
               </Group>
+              {run.phase === 'waiting-approval' && (
+                <Advice text={`It goes on once somebody else approves it: meridian failover approve ${run.id}`} />
+              )}
               {!run.over && run.next?.map((text) => <Advice key={text} text={text} />)}
             </div>
             <Text size="xs" c="dimmed">
-              <Time at={run.createdAt} />
+              <Actor id={run.actor} name={run.actorName} />, <Time at={run.createdAt} />
             </Text>
           </li>
         ))}

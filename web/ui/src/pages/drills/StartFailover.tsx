@@ -1,18 +1,14 @@
-import { Alert, List, Text } from '@mantine/core'
-import { useQuery } from '@tanstack/react-query'
+import { Alert } from '@mantine/core'
 import { useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
 
 import { write } from '../../api/client'
-import { get, useWrite } from '../../api/queries'
+import { useWrite } from '../../api/queries'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { flags } from '../../shared/controlPlan'
 import { because, shell } from '../../shared/CopyAs'
-import { Effects } from '../../shared/Effect'
 import { OverrideRules } from '../../shared/OverrideRules'
-import { Loaded } from '../../shared/Page'
-import { Checks } from './Steps'
-import { stepText } from './words'
+import { FailoverOutlook } from './FailoverOutlook'
 
 /** The button that runs a plan as a real failover, after showing what that would do. */
 export function StartFailover({ plan }: { plan: string }) {
@@ -43,41 +39,11 @@ export function StartFailover({ plan }: { plan: string }) {
       run={run}
     >
       <Alert color="red" variant="light" title="This is a real failover">
-        Its drains stay until a person lifts them, even if you abort the run.
+        Its drains stay until you undrain, even if you abort the run.
       </Alert>
-      <Outlook plan={plan} />
-      <OverrideRules error={start.error} chosen={override} set={setOverride} />
+      <FailoverOutlook plan={plan}>
+        {(rules) => <OverrideRules error={start.error} foreseen={rules} chosen={override} set={setOverride} />}
+      </FailoverOutlook>
     </ConfirmAction>
-  )
-}
-
-function Outlook({ plan }: { plan: string }) {
-  const preview = useQuery({
-    ...get('/drill-plans/{name}/failover', { params: { path: { name: plan } } }),
-    retry: false,
-    gcTime: 0,
-  })
-
-  return (
-    <Loaded of={preview}>
-      {({ body: { steps, checks, effects = [] } }) => (
-        <>
-          <List type="ordered" size="sm">
-            {steps.map((step) => (
-              <List.Item key={`${step.group} ${step.name}`}>
-                <b>{step.name}</b>
-                {step.text && ` (${stepText(step)})`} {step.effect}.
-              </List.Item>
-            ))}
-          </List>
-          {effects.length > 0 ? (
-            <Effects of={{ effects }} edits={[]} />
-          ) : (
-            <Text size="sm">Its drains change no answer now, but keep clients from returning to their targets.</Text>
-          )}
-          <Checks checks={checks.filter((check) => check.result !== 'ok')} />
-        </>
-      )}
-    </Loaded>
   )
 }

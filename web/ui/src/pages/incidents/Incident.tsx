@@ -132,7 +132,7 @@ function Timings({ report }: { report: Schemas['Report'] }) {
   return (
     <dl className="facts">
       <div>
-        <dt>Failover report</dt>
+        <dt>{report.result === 'promoted' ? 'Promotion' : 'Automatic failover'}</dt>
         <dd>
           <Go to="/incidents/$id" params={{ id: report.id }} className="mono">
             {report.id}

@@ -12,6 +12,7 @@ import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
+import { FailoverPhase } from '../drills/ClientsNow'
 import { Recovery, Result, recoveryOf } from '../drills/Result'
 import type { Report } from '../drills/words'
 import { List } from './List'
@@ -46,8 +47,10 @@ const columns: Column<Report>[] = [
     width: '150px',
     sort: (r) => r.result,
     text: (r) => r.result,
-    cell: (r) =>
-      r.code === 'outage' ? <StatusBadge state="down" word="outage" /> : <Result phase={r.result} met={r.met} />,
+    cell: (r) => {
+      if (r.real) return <FailoverPhase phase={r.result} />
+      return r.code === 'outage' ? <StatusBadge state="down" word="outage" /> : <Result phase={r.result} met={r.met} />
+    },
   },
   {
     key: 'recovery',
@@ -84,12 +87,12 @@ export default function Incidents() {
       actions={<CopyAs curl={{ path: '/reports?kind=failover' }} json={rows} />}
     >
       <List />
-      <Panel title="Past failovers" note="the timings, for all services">
+      <Panel title="Past failovers" note="automatic and real, for all services">
         <Loaded of={reports}>
           {() =>
             rows.length === 0 ? (
               <Text size="sm" c="dimmed">
-                There are no reports yet. Meridian writes one when a failover is over.
+                There are no reports yet. Meridian writes one when an automatic or a real failover is over.
               </Text>
             ) : (
               <DataTable

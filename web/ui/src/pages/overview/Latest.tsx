@@ -19,7 +19,7 @@ export function alike(list: readonly Revision[]): { first: Revision; count: numb
   const out: { first: Revision; count: number }[] = []
   for (const r of list) {
     const last = out.at(-1)
-    if (last && r.actor?.startsWith('node/') && last.first.kind === r.kind && last.first.actor === r.actor && last.first.object === r.object) last.count++
+    if (last && r.actor?.startsWith('node/') && last.first.kind === r.kind && last.first.actor === r.actor && last.first.object === r.object && (!r.object?.startsWith('drill/') || last.first.summary === r.summary)) last.count++
     else out.push({ first: r, count: 1 })
   }
   return out

@@ -85,7 +85,7 @@ function scenario(c: Choices): VariantSpec {
         start: (o) => simulate(o, { nameserver: '' }),
       },
       {
-        label: 'Runbook',
+        label: 'Your own steps',
         help: 'The drill runs a list of steps that you define below.',
         is: has('steps'),
         start: () => ({ steps: [] }),

@@ -21,7 +21,7 @@ const timing: Spec[] = [
     label: 'Confirm failures every',
     type: 'duration',
     hint: 'Off',
-    help: 'When a health check fails, the nodes repeat it at this interval to confirm the failure. If the interval is too short, a quick restart of your server can cause a failover. Enter off if you choose not to repeat it.',
+    help: 'When a health check fails, the nodes repeat it at this interval to confirm the failure. If the interval is too short, a quick restart of your server can cause an automatic failover. Enter off if you choose not to repeat it.',
   },
   { key: 'rise', label: 'Successes until up', type: 'number', hint: '2' },
   {

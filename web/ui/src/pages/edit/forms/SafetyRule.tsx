@@ -105,7 +105,7 @@ export function SafetyRuleForm() {
       hint: 'Operators and drills',
       wide: true,
       options: { operator: 'Operators', drill: 'Drills', automation: 'Automation' },
-      help: 'Choose whose actions the rule limits. “Automation” means the fallback answer that Meridian gives when all of a client’s servers are down. If that answer would break this rule, Meridian instead returns all undrained servers. The rule never delays a failover.',
+      help: 'Choose whose actions the rule limits. “Automation” means the fallback answer that Meridian gives when all of a client’s servers are down. If that answer would break this rule, Meridian instead returns all undrained servers. The rule never delays an automatic failover.',
     },
     {
       key: 'overall',
