@@ -7,8 +7,8 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/message"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -21,9 +21,10 @@ func (s *server) display(text string) string {
 // controlMention matches the ID of a control where the stored messages of a run have one.
 var controlMention = regexp.MustCompile(`(the traffic override) c\d[^ ,]*|, ID c\d[^ )]*(\))`)
 
-// displayRun is like display for a message of a drill run. It also drops the IDs of controls, which the run outlives.
+// displayRun is like display for a message of a drill run. It also rewords it, and drops the IDs of controls, which
+// the run outlives.
 func (s *server) displayRun(text string) string {
-	return wording.RunMessage(controlMention.ReplaceAllString(s.display(text), "$1$2"))
+	return drill.NoteText(controlMention.ReplaceAllString(s.display(text), "$1$2"))
 }
 
 // displayAll returns a copy of texts with display applied to each.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -14,7 +13,7 @@ import (
 func (s *server) addWaits(ctx context.Context, state *policy.State, r *policy.Drill, steps []api.DrillStepRun) {
 	for i := range r.Steps {
 		if r.Steps[i].State == policy.StepRunning {
-			steps[i].WaitingFor = wording.RunMessage(s.awaitedBy(ctx, state, r, i))
+			steps[i].WaitingFor = drill.NoteText(s.awaitedBy(ctx, state, r, i))
 		}
 	}
 }

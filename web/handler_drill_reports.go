@@ -185,7 +185,7 @@ func (s *server) renderChecks(checks []policy.DrillCheck) []api.DrillCheck {
 func (s *server) renderNotes(notes []policy.DrillNote) []api.DrillNote {
 	list := []api.DrillNote{}
 	for _, n := range notes {
-		list = append(list, api.DrillNote{At: clockTime(n.At), Phase: n.Phase, Text: drill.NoteText(s.displayRun(n.Text)), Code: n.Why.GetCode()})
+		list = append(list, api.DrillNote{At: clockTime(n.At), Phase: n.Phase, Text: s.displayRun(n.Text), Code: n.Why.GetCode()})
 	}
 	return list
 }

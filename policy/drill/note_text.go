@@ -9,7 +9,7 @@ import (
 )
 
 // plainNotes gives the words in which stored entries of a timeline are shown. The entries of earlier releases have no code,
-// so the patterns match the text. The first group is the name of the step.
+// so the patterns match the text.
 var plainNotes = []struct {
 	stored *regexp.Regexp
 	shown  string
@@ -21,6 +21,17 @@ var plainNotes = []struct {
 	{regexp.MustCompile(`^(\S+: )(?:old answers have expired for all clients that respect TTLs|no well-behaved client has an older answer any more)$`), "${1}cached answers have expired"},
 	{regexp.MustCompile(`^the (?:TTL )?window closes in ([^\s,;]+)(?:, when [^;]+)?(;.*)?$`), "cached answers expire in $1$2"},
 	{regexp.MustCompile(`^the TTL window closed$`), "cached answers expired"},
+
+	// A step's name is any word, such as "out", so it is quoted where it would read as part of the sentence.
+	{regexp.MustCompile(`^approval waits for `), `waiting for `},
+	{regexp.MustCompile(`^(\S+) approved approval (\(\d+ of \d+\))$`), `$1 approved the run $2`},
+	{regexp.MustCompile(`^(\S+) (approved|retried) (\S+) (\(\d+ of \d+\)|\(attempt \d+\))$`), `$1 $2 the step "$3" $4`},
+	{regexp.MustCompile(`^(\S+) skipped (\S+)$`), `$1 skipped the step "$2"`},
+	{regexp.MustCompile(`^(\S+) forced (\S+) to drain at once`), `$1 forced the step "$2" to drain at once`},
+	{regexp.MustCompile(`^(waiting for an operator to retry or skip) (\S+), or to abort$`), `$1 the step "$2", or to abort the run`},
+	{regexp.MustCompile(`^(\S+) waits for up:(\S+)$`), `$1: waiting for $2 to be up`},
+	{regexp.MustCompile(`^(\S+) waits for signal:(\S+)$`), `$1: waiting for the signal $2`},
+	{regexp.MustCompile(`(^|for )up:(\S+) (\(\d+ of \d+ servers are up\))`), `${1}$2 to be up $3`},
 }
 
 // NoteText returns the text of a timeline's entry as people are shown it. Text that it has returned stays the same.

@@ -206,7 +206,7 @@ func printIncident(out io.Writer, v api.Incident) {
 		fmt.Fprintf(out, "Services: %s\n", cli.ShortListOf(v.Services, v.ServiceCount))
 	}
 	for _, r := range v.Reports {
-		fmt.Fprintf(out, "Timings: %s. For details, run: meridian drill report %s\n", timingsText(r.Outage), r.Id)
+		fmt.Fprintf(out, "Timings: %s. For details, run: meridian failover report %s\n", timingsText(r.Outage), r.Id)
 	}
 	fmt.Fprintf(out, "Recorded by %s.\n", cmp.Or(strings.Join(v.Nodes, ", "), v.Node))
 	printMissingRecords(out, v.Missing)

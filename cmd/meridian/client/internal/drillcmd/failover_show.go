@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -28,8 +28,6 @@ const (
 
 var (
 	failoverID = cli.ExactlyOneArg("ID", "a run's ID from meridian failover list")
-
-	windowOpen = regexp.MustCompile(`^the TTL window closes in (\S+), when [^;]*`)
 
 	errNotReal = errors.New("is a drill, and not a real failover")
 )
@@ -282,10 +280,10 @@ func failoverEventText(r api.Drill, n api.DrillNote) string {
 	switch n.Code {
 	case "awaiting-approval", "paused":
 		return ""
-	case "window-open":
-		return windowOpen.ReplaceAllString(n.Text, "cached answers expire in $1")
+	case "step-started", "ended":
+		return eventText(r, n)
 	}
-	return eventText(r, n)
+	return drill.NoteText(n.Text)
 }
 
 // printFailoverEnd prints the result of a run that has ended or paused, and returns an error unless it is done.

@@ -47,7 +47,7 @@ func runEvents(s *policy.State, v *policy.EvacuationReport) []api.IncidentEvent 
 	list := []api.IncidentEvent{event(v.Timeline[0].At, "operator", start, v.Targets...)}
 
 	for _, n := range v.Timeline {
-		subject, text := "Failover "+v.ID, wording.RunMessage(wording.WithTokenNames(s, n.Text))
+		subject, text := "Failover "+v.ID, drill.NoteText(wording.WithTokenNames(s, n.Text))
 		switch n.Why.GetCode() {
 		case "approval", "step-retried", "step-forced", "step-skipped":
 			list = append(list, event(n.At, "operator", subject+": "+text))

@@ -73,7 +73,7 @@ export default function Drills() {
   const points = measured && shown ? trend(measured.items, shown) : []
   const set = (next: { q?: string; plan?: string }) => void navigate({ search: { q, plan, ...next }, replace: true })
   return (
-    <Page title="Drills" lead="Rehearse an outage and measure how quickly new connections move to other servers."
+    <Page title="Drills and real failovers" lead="A drill rehearses a plan, and measures how quickly new connections move. In an outage, run the plan as a real failover."
       actions={<>{rows.length > 0 && <EditLink to="/drills/new">New drill</EditLink>}<CopyAs curl={{ path: '/drills' }} cli="drill list" json={drills.data?.body} /></>}>
       {going.map((d) => <RunningNow key={d.id} drill={d} />)}
       <Failovers plan={plan} />
@@ -93,7 +93,7 @@ export default function Drills() {
       )}
       <Loaded of={reports}>
         {() => history.length === 0 && !q && !plan ? (planned.data?.body.items.length ? <Text size="sm" c="dimmed">No drills have run yet.</Text> : null) : (
-          <Panel title="History" note={<>Real outages are under <Go to="/incidents" size="xs" className="underlined">Incidents</Go>.</>}>
+          <Panel title="History" note={<>Automatic failovers are under <Go to="/incidents" size="xs" className="underlined">Incidents</Go>.</>}>
             <Stack gap="xs">
               {plan && <Text size="sm">Showing runs of <b className="mono">{plan}</b>. <Anchor component="button" size="sm" onClick={() => set({ plan: undefined })}>Show all</Anchor></Text>}
               <DataTable label="Past drills" rows={more ? history.slice(0, limit) : history} columns={past} id={(r) => r.id} sortBy={{ key: 'at' }} filter={{ value: q ?? '', set: (v) => set({ q: v || undefined }), placeholder: 'Plan, target, result' }}

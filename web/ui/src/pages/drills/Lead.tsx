@@ -4,6 +4,7 @@ import { manualOn } from '../../shared/manual'
 import { ManualLink } from '../../shared/ManualLink'
 import { Panel } from '../../shared/Panel'
 import { StateIcon, StatusBadge } from '../../shared/Status'
+import { ClientsNow, FailoverPhase } from './ClientsNow'
 import { conclude, hadOutage } from './conclusion'
 import css from './Lead.module.css'
 import { Result } from './Result'
@@ -12,6 +13,7 @@ import { type Report, recoveryText, resultOf } from './words'
 
 /** The badge beside the title of a report, in the colour of its result. */
 export function LeadBadge({ report }: { report: Report }) {
+  if (report.real) return <FailoverPhase phase={report.result} size="md" />
   if (report.practice) return <Result phase={report.result} practice size="md" />
 
   const word = hadOutage(report) ? 'outage' : resultOf(report.result, report.met).word
@@ -32,6 +34,7 @@ export function Lead({ report, title, actions }: { report: Report; title?: strin
   return (
     <Panel className={`panel ${css.lead}`} data-state={result.state} title={title} actions={actions}>
       <p className={css.result}>{result.text}</p>
+      {report.real && <ClientsNow />}
       {warnings.map((text) => (
         <p key={text} className={css.finding}>
           <StateIcon state="degraded" />

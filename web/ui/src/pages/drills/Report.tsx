@@ -49,7 +49,7 @@ function Shown({ report }: { report: Report }) {
   const url = `/api/v1/reports/${report.id}`
   return (
     <Page title={report.title} manual={report.real ? 'failover' : undefined} status={<LeadBadge report={report} />} lead={<>{kindText(report)} · <span className="mono">{report.targets.map((t) => t.replace(/^endpoint\//, 'server ')).join(', ')}</span></>}
-      actions={<>{report.plan && <EditPlan name={report.plan} />}<Save url={url} type="text/html" name={`report-${report.id}.html`}>HTML</Save><Save url={url} type="text/markdown" name={`report-${report.id}.md`}>Markdown</Save><CopyAs curl={{ path: `/reports/${report.id}` }} cli={`drill report ${report.id}`} json={report} /></>}>
+      actions={<>{report.plan && <EditPlan name={report.plan} />}<Save url={url} type="text/html" name={`report-${report.id}.html`}>HTML</Save><Save url={url} type="text/markdown" name={`report-${report.id}.md`}>Markdown</Save><CopyAs curl={{ path: `/reports/${report.id}` }} cli={`${report.kind === 'drill' ? 'drill' : 'failover'} report ${report.id}`} json={report} /></>}>
       <Lead report={report} />
       {report.summary && <Summary sentences={report.summary} incidents={report.incidents} />}
       {report.drill && (

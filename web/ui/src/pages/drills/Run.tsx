@@ -28,7 +28,7 @@ const route = getRouteApi('/app/drills/$id')
 export default function Run() {
   const { id } = route.useParams()
   const q = useQuery({ ...get('/drills/{id}', { params: { path: { id } } }), refetchInterval: (s) => (s.state.data && !(s.state.data.body.real ? s.state.data.body.finished : s.state.data.body.over) ? 2000 : false) })
-  if (!q.data) return <Page title={`Drill ${id}`}><Loaded of={q} lines={8}>{() => null}</Loaded></Page>
+  if (!q.data) return <Page title={`Run ${id}`}><Loaded of={q} lines={8}>{() => null}</Loaded></Page>
   if (q.data.body.real) return <FailoverRun run={q.data.body} />
   return <Shown drill={q.data.body} />
 }
@@ -67,7 +67,7 @@ function Shown({ drill }: { drill: Drill }) {
         </div>
         <div>
           {!drill.over && controls.length > 0 && <Panel title="Progress by node"><Stack gap="md">{controls.slice(0, 12).map((c) => <ControlWindow key={c} id={c} />)}</Stack></Panel>}
-          <Panel title="Timeline" note={began && 'from the start of the outage or drain'}><Notes notes={drill.timeline} steps={drill.steps} newest={!drill.over} from={began} /></Panel>
+          <Panel title="Timeline" note={began && 'from the start of the outage or drain'}><Notes notes={drill.timeline} steps={drill.steps} from={began} /></Panel>
         </div>
       </div>
     </Page>

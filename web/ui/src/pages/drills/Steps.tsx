@@ -74,14 +74,13 @@ export function Checks({ checks }: { checks: readonly Schemas['DrillCheck'][] })
   )
 }
 
-/** What happened, the newest first while it goes on. */
-export function Notes({ notes, steps = [], newest, from }: { notes: readonly Schemas['DrillNote'][]; steps?: readonly StepRun[]; newest?: boolean; from?: string }) {
+/** What happened, the oldest first. */
+export function Notes({ notes, steps = [], from }: { notes: readonly Schemas['DrillNote'][]; steps?: readonly StepRun[]; from?: string }) {
   const [zone] = useZone()
-  const list = newest ? [...notes].reverse() : notes
-  if (list.length === 0) return <Text size="sm" c="dimmed">No events yet.</Text>
+  if (notes.length === 0) return <Text size="sm" c="dimmed">No events yet.</Text>
   return (
     <ol className={css.notes} aria-label="Timeline">
-      {list.map((n, i) => {
+      {notes.map((n, i) => {
         const whole = fullTime(new Date(n.at), zone)
         const phase = shownPhase(n.phase, steps, n.text)
         const text = noteText({ phase, text: n.text })

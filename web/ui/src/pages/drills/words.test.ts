@@ -29,7 +29,7 @@ describe('a run', () => {
       { phase: 'draining', state: 'running' }, { phase: 'window', state: 'waiting' }, { phase: 'draining', state: 'waiting' },
     ])
   })
-  it('counts down to nothing and not below', () => expect([65_000, 900, 0, -5_000, 3_723_000].map(clock)).toEqual(['1:05', '0:01', '0:00', '0:00', '1:02:03']))
+  it('counts down to nothing and not below', () => expect([65_000, 900, 0, -5_000, 3_723_000].map(clock)).toEqual(['1:05', '0:01', '0:00', '0:00', '1 h 2 min']))
 })
 
 describe('a plan', () => {

@@ -72,6 +72,7 @@ export const kindWord = (k: string) => kinds[k as StepRun['kind']] ?? k
 
 /** A step's targets, duration or condition. */
 export function stepText(s: StepRun): string | undefined {
+  if (s.kind === 'wait-for') return s.text?.replace(/^up:(.*)/, '$1 to be up').replace(/^signal:/, 'the signal ')
   if (s.kind === 'approval') return `${s.approvals ?? 1} required`
   return s.kind === 'wait' && s.text && parseDuration(s.text) > 0 ? span(parseDuration(s.text)) : s.text
 }
@@ -127,11 +128,11 @@ export function progress(steps: readonly StepRun[], now: number): { running: Ste
   return { running, from, until, share: until > from ? Math.min(Math.max((now - from) / (until - from), 0), 1) : 1 }
 }
 
-/** Time left for people: 1:05 or 2:03:04; under zero it is 0:00. */
+/** Time left for people: 1:05, or from an hour on "2 h 3 min", which is no time of day; under zero it is 0:00. */
 export function clock(ms: number): string {
   const s = Math.max(0, Math.ceil(ms / 1000))
   const two = (n: number) => String(n).padStart(2, '0')
-  return s >= 3600 ? `${Math.floor(s / 3600)}:${two(Math.floor(s / 60) % 60)}:${two(s % 60)}` : `${Math.floor(s / 60)}:${two(s % 60)}`
+  return s >= 3600 ? `${Math.floor(s / 3600)} h ${Math.floor(s / 60) % 60} min` : `${Math.floor(s / 60)}:${two(s % 60)}`
 }
 
 /** The groups of steps in the order of their phases: each phase once in a row, and how it stands. */

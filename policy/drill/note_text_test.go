@@ -1,8 +1,8 @@
-package wording
+package drill
 
 import "testing"
 
-func TestRunMessage(t *testing.T) {
+func TestNoteTextOfDecisions(t *testing.T) {
 	for stored, want := range map[string]string{
 		"approval waits for an approval":                            "waiting for an approval",
 		"user/second approved approval (1 of 2)":                    "user/second approved the run (1 of 2)",
@@ -14,8 +14,8 @@ func TestRunMessage(t *testing.T) {
 		"up:pool/web (0 of 2 servers are up)":                       "pool/web to be up (0 of 2 servers are up)",
 		"promote failed: the server skipped it":                     "promote failed: the server skipped it",
 	} {
-		if got := RunMessage(stored); got != want {
-			t.Errorf("RunMessage(%q) = %q, want %q", stored, got, want)
+		if got := NoteText(stored); got != want || NoteText(got) != want {
+			t.Errorf("NoteText(%q) = %q, want %q", stored, got, want)
 		}
 	}
 }
