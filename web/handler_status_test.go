@@ -209,7 +209,7 @@ services: [{name: www.example.com, steer: {pool: few}}]`)
 				r.drain(`{"target":"region/us-east","action":"force-up","reason":"r"}`).wantStatus(201)
 				r.failPartly()
 			},
-			tone: "degraded", headline: "us-east is forced up; clients are still sent there", counts: api.StatusServices{Degraded: 1},
+			tone: "degraded", headline: "us-east is degraded, but forced up; clients are still sent there", counts: api.StatusServices{Degraded: 1},
 		},
 		"a half-broken region regains its clients": {
 			prepare: func(r *rig) {
@@ -227,7 +227,7 @@ services: [{name: www.example.com, steer: {pool: few}}]`)
 				r.drain(`{"target":"pool/web-eu","action":"force-up","reason":"r"}`).wantStatus(201)
 				r.fail("web-eu/a")
 			},
-			tone: "degraded", headline: "Pool web-eu is forced up; clients are still sent there", counts: api.StatusServices{Degraded: 1},
+			tone: "degraded", headline: "Pool web-eu is down, but forced up; clients are still sent there", counts: api.StatusServices{Degraded: 1},
 		},
 		"no verdict yet": {
 			prepare: func(r *rig) {
