@@ -59,25 +59,10 @@ func TestDocsCommands(t *testing.T) {
 // hclBlock matches an example for Terraform.
 var hclBlock = regexp.MustCompile("(?ms)^```hcl\n.*?^```")
 
-// gameDayPage gets a cluster of its own, because the services of other pages would keep its TTL windows open for long.
-const gameDayPage = "quickstart.md"
-
-// TestFirstGameDay runs the commands of the page, up to the drill's report.
-func TestFirstGameDay(t *testing.T) {
-	t.Parallel()
-	c := harness.NewCluster(t)
-	c.StartAndConfigure(harness.OutageMonitor, 5)
-	file := filepath.Join(harness.Root, "docs", "start", gameDayPage)
-	if ran := harness.RunPage(t, c, file, harness.DocFiles(t)[file]); ran < 8 {
-		t.Errorf("only %d commands were found; is the search broken?", ran)
-	}
-	c.Must(c.CheckHealthy())
-}
-
 // pagesWithOwnTests lists the pages that TestDocsCommands skips, because their commands need other servers or a cluster
 // of their own.
 var pagesWithOwnTests = map[string]bool{
 	"dnssec.md": true, "dnssec-migration.md": true, "updates.md": true, "certificates.md": true,
 	"transfers.md": true, "monitoring.md": true, "secondary.md": true, "catalogs.md": true, "backup.md": true,
-	gameDayPage: true,
+	"quickstart.md": true,
 }

@@ -33,7 +33,7 @@ var (
 	consoleFence = regexp.MustCompile("(?ms)^```console\n(.*?)^```")
 	exitComment  = regexp.MustCompile(`# exit code (\d+)$`)
 	// readOnlyCommand matches the commands that are safe to repeat.
-	readOnlyCommand = regexp.MustCompile(`^meridian (get|describe|explain|dig|probe|plan|cluster status|drill (report|preflight))\b`)
+	readOnlyCommand = regexp.MustCompile(`^meridian (status|capacity|get|describe|explain|dig|probe|plan|cluster status|drill (report|preflight))\b`)
 )
 
 // DocCommands returns the commands of a page, in order.

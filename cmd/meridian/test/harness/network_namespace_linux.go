@@ -38,6 +38,18 @@ func (n *Namespace) enter(fn func() error) error {
 	return err
 }
 
+// Do calls fn in the namespace. The processes that fn itself starts run there too.
+func (n *Namespace) Do(fn func()) {
+	n.t.Helper()
+	err := n.enter(func() error {
+		fn()
+		return nil
+	})
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
 // Dial connects to addr from inside the namespace.
 func (n *Namespace) Dial(network, addr string) (conn net.Conn, err error) {
 	err = n.enter(func() error {
