@@ -2,7 +2,7 @@ import { type ReactNode, useMemo } from 'react'
 
 import { type Explained, usedState } from '../api/explain'
 import { useServers } from '../api/servers'
-import { type EndpointHealth, roleText } from '../api/standing'
+import { type EndpointHealth, roleText, labelWord, toneOf } from '../api/standing'
 import css from './Pipeline.module.css'
 import { percent } from './Share'
 import { percentsBy } from './shares'
@@ -71,8 +71,10 @@ function Node({ node, told, kept, reason, endpoints, action }: NodeProps) {
         {shown.length > 0 && (
           <ul className={css.members}>
             {shown.map((e) => {
-              const state = told?.assumed.get(e.endpoint) ?? e.state
-              const out = told?.dropped.get(`${node.path}|${e.endpoint}`)
+              const assumed = told?.assumed.get(e.endpoint)
+              const state = assumed ?? toneOf(e)
+              const dropped = told?.dropped.get(`${node.path}|${e.endpoint}`)
+              const out = dropped && !assumed ? labelWord(e) ?? dropped : dropped
               const share = kept ? told?.share.get(e.endpoint) : undefined
               return (
                 <li key={e.endpoint} data-kept={told && kept ? out === undefined : undefined} title={[...(e.addresses ?? []), out ? `skipped: ${out}` : stateWord[state], e.cause, roleText(e)].filter(Boolean).join(', ')}>

@@ -45,7 +45,7 @@ export const Regions = memo(function Regions({ rows, loads }: { rows: RegionRow[
   const worded = rows.some((r) => r.standing && labelWord(r.standing))
   const since = !useCramped(89) && rows.some(sinceOf)
   const columns = useMemo<Column<RegionRow>[]>(() => [
-    { key: 'region', title: 'Region', width: 'minmax(130px, 1.4fr)', sort: (r) => r.region.name, text: (r) => `${r.region.name} ${r.region.provider ?? ''}`,
+    { key: 'region', title: 'Region', width: 'minmax(140px, 1.4fr)', sort: (r) => r.region.name, text: (r) => `${r.region.name} ${r.region.provider ?? ''}`,
       cell: (r) => <Group gap={8} wrap="nowrap" component="span" display="inline-flex"><i className="swatch" style={r.share > 0 || loads ? { background: r.color } : { border: '1px solid var(--m-line)' }} /><Go to="/health" search={{ q: r.region.name }} size="sm" fw={600} className="mono">{r.region.name}</Go></Group> },
     { key: 'state', title: 'State', width: `minmax(${moving ? 176 : 136}px, ${worded ? 1.6 : 1}fr)`, wrap: true, sort: (r) => (r.standing ? urgency[toneOf(r.standing)] : 9), cell: (r) => <RegionState row={r} /> },
     { key: 'since', title: 'Since', width: '132px', cell: (r) => sinceOf(r) && <Time at={sinceOf(r)} /> },
@@ -53,7 +53,7 @@ export const Regions = memo(function Regions({ rows, loads }: { rows: RegionRow[
     { key: 'share', title: loads ? 'Load' : 'Clients', width: loads ? '132px' : many ? '112px' : 'minmax(120px, 1fr)', sort: (r) => -r.share,
       cell: (r) => <Group gap={8} wrap="nowrap"><span className={loads ? 'num' : 'num sharecell'}>{r.shareText}</span>{!many && !loads && <span className="bar-track sharebar" aria-hidden="true"><i style={{ width: `${r.share * 100}%`, background: r.color }} /></span>}</Group> },
     { key: 'provider', title: 'Provider', width: 'minmax(70px, .9fr)', sort: (r) => r.region.provider ?? '', cell: (r) => <span title={r.region.provider}>{r.region.provider}</span> },
-    { key: 'act', title: '', width: 'minmax(132px, 190px)', align: 'right', wrap: true, cell: (r) => <Actions row={r} /> },
+    { key: 'act', title: '', width: 'minmax(132px, 204px)', align: 'right', wrap: true, cell: (r) => <Actions row={r} /> },
   ], [many, moving, worded, loads])
   const shown = useMemo(() => columns.filter((c) => (providers || c.key !== 'provider') && (since || c.key !== 'since')), [columns, providers, since])
   return <DataTable label="Regions" rows={rows} columns={shown} id={(r) => r.region.name} none="No regions found." height="420px"

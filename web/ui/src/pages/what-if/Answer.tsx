@@ -78,7 +78,7 @@ export function Standings({ x, health }: { x: Explained; health: readonly Endpoi
   return (
     <div className={css.standings}>
       {list.slice(0, most).map(({ e, state }) => {
-        return <div key={e.endpoint}><StateIcon state={state} size={11} /><span className="mono">{servers.name(e.endpoint)}</span><span className={css.state}>{[state === 'degraded' ? 'up but degraded' : e.status, e.cause, e.drained && `drained by ${e.drained}`, e.forced && `forced by ${e.forced}`, e.why, !e.why && !e.drained && e.quorum && `decided by ${e.quorum} nodes`].filter(Boolean).join(', ')}</span>{!x.assumed?.length && <DrainOrLift target={e.endpoint} covering={controls.get(e.endpoint)} />}</div>
+        return <div key={e.endpoint}><StateIcon state={e.status === 'down' ? 'down' : state} size={11} /><span className="mono">{servers.name(e.endpoint)}</span><span className={css.state}>{[state === 'degraded' ? 'up but degraded' : e.status, e.cause, e.drained && `drained by ${e.drained}`, e.forced && `forced by ${e.forced}`, e.why, !e.why && !e.drained && e.quorum && `decided by ${e.quorum} nodes`].filter(Boolean).join(', ')}</span>{!x.assumed?.length && <DrainOrLift target={e.endpoint} covering={controls.get(e.endpoint)} />}</div>
       })}
       {list.length > most && <Text size="xs" c="dimmed">and {count(list.length - most)} more</Text>}
     </div>
