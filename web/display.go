@@ -9,13 +9,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// display prepares a stored message for display by replacing token IDs with their names. Never use it on text that
-// users wrote, or on the audit export, which is hashed.
+// display prepares a stored message for display by replacing token IDs with their names, and outdated advice. Never
+// use it on text that users wrote, or on the audit export, which is hashed.
 func (s *server) display(text string) string {
-	return s.replaceTokenIDs(text)
+	return wording.WithUndrain(s.replaceTokenIDs(text))
 }
 
 // controlMention matches the ID of a control where the stored messages of a run have one.

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"strings"
 	"sync"
 
@@ -16,6 +17,15 @@ func countryByName(text string) string {
 		return "country/" + code
 	}
 	return text
+}
+
+// countryName returns the English name of a country, or its code if that is unknown.
+func countryName(code string) string {
+	region, err := language.ParseRegion(code)
+	if err != nil {
+		return code
+	}
+	return cmp.Or(display.English.Regions().Name(region), code)
 }
 
 // countryCodes returns the code of each country, by its English name and by that code, both in lower case.

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"mime"
 	"net/http"
 	"net/netip"
 	"regexp"
@@ -114,7 +115,12 @@ func (s *server) writeExplanation(c *gin.Context, media string, snap *snapshot.S
 	c.Header("X-Index", strconv.FormatUint(x.Index, 10))
 	resp := explanation{x, explainDNSSEC(snap.State, x, q.Type, s.cfg.SigningTime())}
 	if media == mediaText {
-		c.Data(http.StatusOK, mediaText+"; charset=utf-8", []byte(x.Text(resp.dnssecText())))
+		text := x.Text(resp.dnssecText())
+		if _, params, _ := mime.ParseMediaType(c.GetHeader("Accept")); params["detail"] == "low" {
+			text = x.PlainText(countryName, resp.dnssecText())
+		}
+
+		c.Data(http.StatusOK, mediaText+"; charset=utf-8", []byte(text))
 		return
 	}
 	s.writeJSON(c, http.StatusOK, resp)

@@ -76,7 +76,7 @@ func registrationWarnings(state *policy.State, scopes policy.Scopes, id string) 
 			warnings = append(warnings, "pool "+pool.Name+" has no monitor, so this server gets clients at once, and keeps them if it fails")
 		}
 		if c := state.Controls.Ref(state.ActiveControls("").EffectOn(pool, e).Drained); c != nil && c.Fleet == "" && !c.Reboot {
-			warnings = append(warnings, id+" gets no clients until an operator lifts the drain "+c.ID)
+			warnings = append(warnings, id+" gets no clients until an operator runs meridian undrain "+c.ID)
 		}
 
 		for otherPool, other := range state.EndpointsNamed(cmp.Or(e.Addrs()...).String()) {

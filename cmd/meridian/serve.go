@@ -29,7 +29,7 @@ func serveCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "serve --config node.yaml",
 		Short: "Run a node or a probe agent",
-		Long: `Run a node until SIGTERM or SIGINT. A node serves DNS, probes endpoints and takes part in
+		Long: `Run a node until SIGTERM or SIGINT. A node serves DNS, probes servers and takes part in
 the cluster. It serves the API and the web UI at api.listen.
 
 meridian init and meridian join set up a node for you. The rest describes the way by hand.

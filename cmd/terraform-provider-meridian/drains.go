@@ -194,5 +194,5 @@ func (r *managedResource) warnOfDrains(ctx context.Context, w *write, diags *dia
 	}
 
 	diags.AddWarning(fmt.Sprintf("The change to %s %s %s endpoints out of an active drain", r.Text, w.id, verb), strings.Join(lines, "\n")+
-		"\n\nThe drain stays, but it no longer keeps clients away from these servers if they are still in a pool. Drain them under their new target first, or apply after the drain is lifted.")
+		"\n\nThe drain stays, but it no longer keeps clients away from these servers if they are still in a pool. Drain them under their new target first, or apply after you undrain them.")
 }

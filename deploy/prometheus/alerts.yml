@@ -17,7 +17,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Some clients of {{ $labels.service }} have no healthy endpoint"
-          description: "Run `meridian status` for the cause, and `meridian explain SERVICE` for the answers. Then repair an endpoint or lift a drain."
+          description: "Run `meridian status` for the cause, and `meridian explain SERVICE` for the answers. Then repair or undrain a server."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianservicedown
 
       # Meridian is sending traffic to drained endpoints, because the service has no other endpoints left.
@@ -27,7 +27,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.service }} returns drained endpoints because it has no others"
-          description: "Do not start maintenance on the drained endpoints, because they still get traffic. Lift the drain, or add a pool."
+          description: "Do not start maintenance on the drained servers, because they still get traffic. Undrain them, or add a pool."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianservicedrained
 
       # Services beyond `metrics.maxServices` are down, so the alert cannot name them.
@@ -104,7 +104,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A pool or region with clients is above its capacity"
-          description: "Run `meridian status` and `meridian capacity`, then add capacity or lift a drain."
+          description: "Run `meridian status` and `meridian capacity`, then add capacity or undrain servers."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianoverloaded
 
       # The servers of a service [fail in turn](/docs/operate/troubleshooting#servers-fail-in-turn), each soon after it gets clients.
@@ -207,7 +207,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.action }} of {{ $labels.target }} has been in force for over a day"
-          description: "Run `meridian get controls` to see who set it and why. Lift it, or make the change permanent in the configuration."
+          description: "Run `meridian get controls` to see who set it and why. End it with `meridian undrain` or `meridian lift`, or make the change permanent in the configuration."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolforgotten
 
       # A gradual drain has paused because of one of its [conditions](/docs/traffic/drain#conditions).
@@ -217,7 +217,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The gradual {{ $labels.action }} of {{ $labels.target }} is paused"
-          description: "Run `meridian get controls`, then fix the condition that paused the drain, or lift the drain."
+          description: "Run `meridian get controls`, then fix the condition that paused the drain, or undrain its target."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolpaused
 
       # A drill has failed or expired within the last hour.

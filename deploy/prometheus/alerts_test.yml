@@ -16,7 +16,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, service: www.example.com}
             exp_annotations:
               summary: "Some clients of www.example.com have no healthy endpoint"
-              description: "Run `meridian status` for the cause, and `meridian explain SERVICE` for the answers. Then repair an endpoint or lift a drain."
+              description: "Run `meridian status` for the cause, and `meridian explain SERVICE` for the answers. Then repair or undrain a server."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianservicedown
       - {alertname: MeridianServiceDown, eval_time: 130m}
 
@@ -33,7 +33,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, service: www.example.com}
             exp_annotations:
               summary: "www.example.com returns drained endpoints because it has no others"
-              description: "Do not start maintenance on the drained endpoints, because they still get traffic. Lift the drain, or add a pool."
+              description: "Do not start maintenance on the drained servers, because they still get traffic. Undrain them, or add a pool."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianservicedrained
       - {alertname: MeridianServiceDrained, eval_time: 130m}
 
@@ -139,7 +139,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian}
             exp_annotations:
               summary: "A pool or region with clients is above its capacity"
-              description: "Run `meridian status` and `meridian capacity`, then add capacity or lift a drain."
+              description: "Run `meridian status` and `meridian capacity`, then add capacity or undrain servers."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianoverloaded
       - {alertname: MeridianOverloaded, eval_time: 130m}
 
@@ -328,7 +328,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, action: drain, target: region/eu}
             exp_annotations:
               summary: "The drain of region/eu has been in force for over a day"
-              description: "Run `meridian get controls` to see who set it and why. Lift it, or make the change permanent in the configuration."
+              description: "Run `meridian get controls` to see who set it and why. End it with `meridian undrain` or `meridian lift`, or make the change permanent in the configuration."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolforgotten
       - {alertname: MeridianControlForgotten, eval_time: 130m}
 
@@ -345,7 +345,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, action: drain, target: region/eu}
             exp_annotations:
               summary: "The gradual drain of region/eu is paused"
-              description: "Run `meridian get controls`, then fix the condition that paused the drain, or lift the drain."
+              description: "Run `meridian get controls`, then fix the condition that paused the drain, or undrain its target."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolpaused
       - {alertname: MeridianControlPaused, eval_time: 130m}
 

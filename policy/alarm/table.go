@@ -236,7 +236,7 @@ var (
 	BreakGlassOutage = declare(Kind{
 		Code: "break-glass-outage", Severity: critical, Audience: Receivers, OnEdges: WrongAnswers,
 		Meaning: "A node with a break-glass drain has no working server for a service.",
-		Remedy:  "Lift that drain if its target works.",
+		Remedy:  "Undrain its target if that works.",
 	})
 	CrashLoop = declare(Kind{
 		Code: "crash-loop", Severity: critical, Audience: Receivers,

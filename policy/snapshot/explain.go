@@ -70,6 +70,8 @@ type Explanation struct {
 	Assumed      []string         `json:"assumed,omitempty"`
 	Index        uint64           `json:"index"`
 	Position     policy.Position  `json:"position"`
+
+	routine []string // those of Reasons that a newcomer does not need
 }
 
 // ExplainedPlace is the client's presumed location and the source of that information.

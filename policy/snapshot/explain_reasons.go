@@ -149,14 +149,18 @@ func (x *Explanation) addReasons(svc *Service, r steer.Result, ttl uint32, place
 	add := func(format string, args ...any) { x.Reasons = append(x.Reasons, fmt.Sprintf(format, args...)) }
 	if len(svc.classifier.rankers) > 0 {
 		if place.Located {
-			add("the client is in %s, according to %s", placeText(x.Place), x.Place.Source)
+			x.addRoutineReason("the client is in %s, according to %s", placeText(x.Place), x.Place.Source)
 		} else {
 			add("the client's location is unknown (%s), so branches are tried in their configured order", x.Place.Source)
 		}
 	}
 
 	x.addBranchReasons()
-	add("%s", answeredFrom(r))
+	if from := answeredFrom(r); from == "answered from: available servers" {
+		x.addRoutineReason("%s", from)
+	} else {
+		add("%s", from)
+	}
 	if r.Together {
 		add(`answers use only regions that have both IPv4 and IPv6, so that A and AAAA queries lead to the same regions while their IPv6 works (the service's setting "families: together")`)
 	}
@@ -171,20 +175,19 @@ func (x *Explanation) addReasons(svc *Service, r steer.Result, ttl uint32, place
 	case svc.minTTL < svc.TTL:
 		add("TTL %d s was chosen from the service's range (%d to %d s), because no server that affects this answer can be newly declared up or down in less than %v", x.TTL, svc.minTTL, svc.TTL, r.Need)
 	default:
-		add("TTL %d s is set by the service", x.TTL)
+		x.addRoutineReason("TTL %d s is set by the service", x.TTL)
 	}
 }
 
 // addScopeReason explains the ECS scope. Only a query for an address has one.
 func (x *Explanation) addScopeReason(svc *Service) {
-	add := func(format string, args ...any) { x.Reasons = append(x.Reasons, fmt.Sprintf(format, args...)) }
 	switch {
 	case x.Scope == 0:
-		add("scope 0: the answer does not depend on the client's address")
+		x.addRoutineReason("scope 0: the answer does not depend on the client's address")
 	case svc.sticky != nil:
-		add(`ECS scope /%d is the widest network around the client that is steered the same way; it is never wider than the prefix length in the service's "sticky" setting`, x.Scope)
+		x.addRoutineReason(`ECS scope /%d is the widest network around the client that is steered the same way; it is never wider than the prefix length in the service's "sticky" setting`, x.Scope)
 	default:
-		add("ECS scope /%d is the widest network around the client that is steered the same way", x.Scope)
+		x.addRoutineReason("ECS scope /%d is the widest network around the client that is steered the same way", x.Scope)
 	}
 }
 

@@ -13,19 +13,10 @@ import (
 
 // Text formats the explanation for people. Any extra sections are inserted before the reasons.
 func (x *Explanation) Text(sections ...string) string {
-	names := map[string]string{}
-	for _, e := range x.Endpoints {
-		names[e.Endpoint] = e.server
-	}
-	server := func(id string) string { return cmp.Or(names[id], id) }
-
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s for client %s", x.Name.Display(), x.Type, x.Client)
-	if len(x.Assumed) > 0 {
-		fmt.Fprintf(&b, ", assuming %s", strings.Join(x.Assumed, ", "))
-	}
+	x.writeQuery(&b)
 
-	fmt.Fprintf(&b, "\n\n  result    %s\n", x.Result)
+	fmt.Fprintf(&b, "\n  result    %s\n", x.Result)
 	if x.Side != "" {
 		fmt.Fprintf(&b, "  side      %s\n", x.Side)
 	}
@@ -38,65 +29,102 @@ func (x *Explanation) Text(sections ...string) string {
 		fmt.Fprintf(&b, "  place     %s\n  source    %s\n", where, x.Place.Source)
 	}
 
-	if len(x.Distribution) > 0 {
-		b.WriteString("\nAnswers\n")
-		tenths := perMille(x.Distribution)
-		for i, d := range x.Distribution {
-			fmt.Fprintf(&b, "  %5.1f %%  %-34s %s\n", tenths[i]/10, strings.Join(d.Answers, " "), describePools(d.Endpoints))
-		}
-		fmt.Fprintf(&b, "  TTL %d s, scope /%d\n", x.TTL, x.Scope)
-	}
-
-	if len(x.Distances) > 0 {
-		b.WriteString("\nDistances\n")
-		for _, d := range x.Distances {
-			fmt.Fprintf(&b, "  %8.0f km  %s", d.Km, d.Branch)
-			b.WriteString(d.note())
-			b.WriteByte('\n')
-		}
-	}
-
-	if len(x.Endpoints) > 0 {
-		b.WriteString("\nServers\n")
-		for _, e := range x.Endpoints {
-			fmt.Fprintf(&b, "  %-22s %-20s %-8s", server(e.Endpoint), e.pool, e.Status)
-			if e.Quorum != "" {
-				fmt.Fprintf(&b, " from %s locations", e.Quorum)
-				if e.Role != "" {
-					fmt.Fprintf(&b, ", %s", e.Role)
-				}
-			}
-
-			if v, ok := policy.SignalBallot(e.Ballots); ok {
-				fmt.Fprintf(&b, " by %s (%s)", v.Vantage, v.Error)
-			}
-			if e.Drained != "" {
-				fmt.Fprintf(&b, "  drained by %s", e.Drained)
-			}
-			if e.Share != nil {
-				fmt.Fprintf(&b, "  keeps %d %% by %s", *e.Share, e.Shared)
-			}
-			if e.Why != "" {
-				fmt.Fprintf(&b, "  %s", e.Why)
-			}
-
-			if len(e.Addresses) > 1 {
-				fmt.Fprintf(&b, "  at %s", strings.Join(e.Addresses, " "))
-			}
-			if _, signal := policy.SignalBallot(e.Ballots); e.Cause != "" && !signal {
-				fmt.Fprintf(&b, ": %s", e.Cause)
-			}
-			b.WriteByte('\n')
-		}
-	}
-
-	b.WriteString(strings.Join(sections, "") + "\nWhy\n")
-	for _, r := range x.Reasons {
-		fmt.Fprintf(&b, "  - %s\n", wording.ReplaceEndpoints(r, server))
-	}
+	x.writeAnswers(&b, fmt.Sprintf("TTL %d s, scope /%d", x.TTL, x.Scope))
+	x.writeDistances(&b, func(path string) string { return path })
+	x.writeServers(&b)
+	b.WriteString(strings.Join(sections, ""))
+	x.writeReasons(&b, x.Reasons)
 
 	fmt.Fprintf(&b, "\nstate index %d\n", x.Index)
 	return b.String()
+}
+
+// writeQuery writes the line that says what is explained.
+func (x *Explanation) writeQuery(b *strings.Builder) {
+	fmt.Fprintf(b, "%s %s for client %s", x.Name.Display(), x.Type, x.Client)
+	if len(x.Assumed) > 0 {
+		fmt.Fprintf(b, ", assuming %s", strings.Join(x.Assumed, ", "))
+	}
+	b.WriteByte('\n')
+}
+
+// writeAnswers writes the answers with their shares, and then a line about caching.
+func (x *Explanation) writeAnswers(b *strings.Builder, caching string) {
+	if len(x.Distribution) == 0 {
+		return
+	}
+
+	b.WriteString("\nAnswers\n")
+	tenths := perMille(x.Distribution)
+	for i, d := range x.Distribution {
+		fmt.Fprintf(b, "  %5.1f %%  %-34s %s\n", tenths[i]/10, strings.Join(d.Answers, " "), describePools(d.Endpoints))
+	}
+	fmt.Fprintf(b, "  %s\n", caching)
+}
+
+// writeDistances writes the distance to each branch, which name returns the words for.
+func (x *Explanation) writeDistances(b *strings.Builder, name func(path string) string) {
+	if len(x.Distances) == 0 {
+		return
+	}
+
+	b.WriteString("\nDistances\n")
+	for _, d := range x.Distances {
+		fmt.Fprintf(b, "  %8.0f km  %s%s\n", d.Km, name(d.Branch), d.note())
+	}
+}
+
+// writeServers writes the state of each server.
+func (x *Explanation) writeServers(b *strings.Builder) {
+	if len(x.Endpoints) == 0 {
+		return
+	}
+
+	b.WriteString("\nServers\n")
+	for _, e := range x.Endpoints {
+		fmt.Fprintf(b, "  %-22s %-20s %-8s", cmp.Or(e.server, e.Endpoint), e.pool, e.Status)
+		if e.Quorum != "" {
+			fmt.Fprintf(b, " from %s locations", e.Quorum)
+			if e.Role != "" {
+				fmt.Fprintf(b, ", %s", e.Role)
+			}
+		}
+
+		if v, ok := policy.SignalBallot(e.Ballots); ok {
+			fmt.Fprintf(b, " by %s (%s)", v.Vantage, v.Error)
+		}
+		if e.Drained != "" {
+			fmt.Fprintf(b, "  drained by %s", e.Drained)
+		}
+		if e.Share != nil {
+			fmt.Fprintf(b, "  keeps %d %% by %s", *e.Share, e.Shared)
+		}
+		if e.Why != "" {
+			fmt.Fprintf(b, "  %s", e.Why)
+		}
+
+		if len(e.Addresses) > 1 {
+			fmt.Fprintf(b, "  at %s", strings.Join(e.Addresses, " "))
+		}
+		if _, signal := policy.SignalBallot(e.Ballots); e.Cause != "" && !signal {
+			fmt.Fprintf(b, ": %s", e.Cause)
+		}
+		b.WriteByte('\n')
+	}
+}
+
+// writeReasons writes some reasons, with the names of servers in place of endpoint IDs.
+func (x *Explanation) writeReasons(b *strings.Builder, reasons []string) {
+	names := map[string]string{}
+	for _, e := range x.Endpoints {
+		names[e.Endpoint] = e.server
+	}
+	server := func(id string) string { return cmp.Or(names[id], id) }
+
+	b.WriteString("\nWhy\n")
+	for _, r := range reasons {
+		fmt.Fprintf(b, "  - %s\n", wording.ReplaceEndpoints(r, server))
+	}
 }
 
 // describePools names the pools of some endpoints, or returns "" for none.

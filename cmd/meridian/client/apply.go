@@ -74,7 +74,7 @@ func applyCommand(g *cli.GlobalFlags) *cobra.Command {
 
 Objects are matched by name. An object in the document replaces the existing one. Other
 objects are kept, unless you pass --prune, which asks before deleting them. Objects and
-endpoints that have an owner, such as terraform, are never pruned. Nor is what notify add
+servers that have an owner, such as terraform, are never pruned. Nor is what notify add
 and init have made, until a file has listed it. The file may also hold a single object, as
 meridian get KIND NAME -o yaml prints it.
 
@@ -82,7 +82,7 @@ A service cannot share its name with a CNAME, or with records of a type that it 
 --replace-records deletes those in the same revision, so the name never stops resolving.
 
 With --probe, the nodes first try the new and changed health checks, or a sample of 20.
-Nothing changes if one fails whose endpoint would get clients.
+Nothing changes if one fails whose server would get clients.
 
 If someone else changes the configuration while apply runs, it fails instead of
 overwriting their work. Afterwards, it prints the meridian undo command that reverts the

@@ -36,7 +36,7 @@ recorded is never counted as up. -o json has the figures of each day.`,
 		},
 	}
 
-	c.Flags().StringVar(&params.Over, "over", "90d", "the period before now")
+	c.Flags().StringVar(&params.Over, "over", "90d", "how far back to look from now")
 	c.Flags().StringVar(&params.Month, "month", "", "a calendar month in UTC, such as 2026-01")
 	return c
 }

@@ -32,7 +32,7 @@ where, how much farther they travel, and the load of each survivor against its c
   ok          at most at the low watermark
   tight       above the low watermark
   overloaded  above the high watermark
-  stranded    some clients have nowhere to go, or stay on a lost endpoint that has no monitor
+  stranded    some clients have nowhere to go, or stay on a lost server that has no monitor
   unknown     a load or a capacity is missing; see meridian load set
 
 Clients are weighted by your request counts, else by DNS queries, else by population.
@@ -108,7 +108,9 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 
 // providersOf returns the provider of each region that has one, both as targets. It is empty if they cannot be read.
 func providersOf(ctx context.Context, conn *cli.Connection) map[string]string {
-	regions, _, _ := cli.Decode[struct{ Items []struct{ Name, Provider string } }](cli.ReadResponse(conn.ListRegions(ctx)))
+	regions, _, _ := cli.Decode[struct {
+		Items []struct{ Name, Provider string }
+	}](cli.ReadResponse(conn.ListRegions(ctx)))
 
 	providers := map[string]string{}
 	for _, r := range regions.Items {

@@ -47,16 +47,16 @@ func (f *controlFlags) addFlags(c *cobra.Command, g *cli.GlobalFlags) {
 	c.Flags().StringVar(&f.body.Reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
 	c.Flags().StringVar(&f.delay, "in", "", "start after this delay (30m; max 90d), lowering TTLs just before (default: now)")
 	c.Flags().StringVar(&f.at, "at", "", "like --in, but start at this time, which needs a time zone, such as 2027-01-09T02:00Z")
-	c.Flags().StringVar(&f.duration, "for", "", "lift automatically this long after the start, such as 2h (default: never)")
+	c.Flags().StringVar(&f.duration, "for", "", "end it automatically this long after the start, such as 2h (default: never)")
 }
 
 // addRampFlags adds the flags for a gradual change.
 func (f *controlFlags) addRampFlags(c *cobra.Command) {
-	c.Flags().StringVar(&f.over, "over", "", "move clients in even steps over this period, such as 10m (default: all at once)")
+	c.Flags().StringVar(&f.over, "over", "", "how long the clients take to move, in even steps, such as 10m (default: all at once)")
 	c.Flags().IntSliceVar(&f.steps, "steps", nil, "percentage of its clients the target keeps after each step, such as 75,50,25,0")
 	c.Flags().StringVar(&f.every, "every", "", "time between --steps, such as 2m")
 	c.Flags().StringArrayVar(&f.pauseWhen, "pause-when", nil, "pause the steps while this condition is true (repeatable)")
-	c.Flags().StringArrayVar(&f.backWhen, "back-when", nil, "roll back and lift it when this condition is true (repeatable)")
+	c.Flags().StringArrayVar(&f.backWhen, "back-when", nil, "roll back and end it when this condition is true (repeatable)")
 }
 
 // checkReason returns an error unless a reason is given.
@@ -265,21 +265,19 @@ func printRehearsal(w io.Writer, r api.ControlRehearsal) {
 
 // printCreatedControl prints what a new control does and how to undo it.
 func printCreatedControl(out io.Writer, g *cli.GlobalFlags, created api.ControlCreated) {
-	until := "until lifted"
+	until, undoArgs := "until lifted", []string{"lift", created.Id}
+	if created.Action == "drain" {
+		until, undoArgs[0] = "until undrained", "undrain"
+	}
 	if !created.ExpiresAt.IsZero() {
 		until = "until " + cli.FormatTimeMillis(created.ExpiresAt)
 	}
 
 	infinitive, past := actionVerbs(created)
-	undoArgs := []string{"lift", created.Id}
-	if created.Action == "drain" {
-		undoArgs[0] = "undrain"
-	}
-
 	switch {
 	case created.Local:
 		fmt.Fprintf(out, "%s %s (%s) on this node only, %s. Reason: %s\n", past, created.Target, created.Id, until, created.Reason)
-		fmt.Fprintln(out, "Other nodes are unaffected. Once this node has caught up, drain it cluster-wide or lift this drain: meridian undrain", created.Id)
+		fmt.Fprintln(out, "Other nodes are unaffected. Once this node has caught up, drain it cluster-wide or end this drain: meridian undrain", created.Id)
 		cli.PrintWarnings(out, created.Outages)
 		return
 	case created.Phase == "planned" || created.Phase == "near":
@@ -427,7 +425,7 @@ func printControlDetails(w io.Writer, v api.Control) {
 	for _, e := range v.Covers.Endpoints {
 		rows = append(rows, []string{cmp.Or(e.Server, e.Endpoint), policy.PoolOf(e.Endpoint), string(e.Measured), cli.OrDash(e.OverriddenBy)})
 	}
-	cli.PrintTable(w, []string{"SERVER", "POOL", "MEASURED", "OVERRIDDEN BY"}, rows)
+	cli.PrintTable(w, []string{"SERVER", "POOL", "HEALTH", "OVERRIDDEN BY"}, rows)
 	if more := v.Covers.Count - len(rows); more > 0 {
 		fmt.Fprintf(w, "and %d more\n", more)
 	}

@@ -27,17 +27,17 @@ func describeCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "describe OBJECT",
 		Short: "Show one object in detail",
-		Long: `Show an object's configuration and revision, what uses it, its endpoints' health with each
-vantage's vote, and its controls. For services that use it, also show the current answers
-for clients in a sample of countries.
+		Long: `Show an object's configuration and revision, what uses it, its servers' health with each
+node's vote, and its drains, shares and forced states. For services that use it, also show
+the current answers for clients in a sample of countries.
 
-A drain is publishing while nodes update their answers, draining until its TTL window
-closes, and then drained. It is incomplete while a node is unreachable, and "gave way" while
+A drain is publishing while nodes update their answers, draining until cached answers
+expire, and then drained. It is incomplete while a node is unreachable, and "gave way" while
 its target is served because nothing else works. For a database's primary, "lowering" waits
 for a lower TTL, "switching" has asked for a promotion, and "waiting for a primary" waits
 for you or the database to promote another server.
 
-OBJECT is control/ID or one of
+OBJECT is an ID from meridian get drains (also as control/ID), or one of
   ` + describableForms + `,
 or a server's address. A name alone, such as us-east, will do if only one object has it.`,
 		Example: `  meridian describe us-east

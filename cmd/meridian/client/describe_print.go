@@ -63,14 +63,14 @@ func (d *objectDescription) print(cmd *cobra.Command) error {
 			return err
 		}
 
-		cli.PrintTableWithin(w, max(k.minWidth, cli.LineWidth(w)), k.heading, rows)
+		cli.PrintTableWithin(w, max(k.minWidth, cli.LineWidth(w)), k.withoutIdleColumn(rows), rows)
 		if d.singleEndpoint {
 			if err := printEndpointHealth(w, items[0]); err != nil {
 				return err
 			}
 		} else if rows := ballotRows(d.Health); len(rows) > 0 {
-			fmt.Fprintln(w, "\nBallots")
-			cli.PrintTable(w, []string{"ENDPOINT", "MONITOR", "STATUS", "BALLOTS"}, rows)
+			fmt.Fprintln(w, "\nVotes")
+			cli.PrintTable(w, []string{"SERVER", "MONITOR", "STATUS", "VOTES"}, rows)
 		}
 	}
 

@@ -308,16 +308,16 @@ func draftCanaryCommand(g *cli.GlobalFlags) *cobra.Command {
 published everywhere, unless you pass --hold.
 
 The canary rolls back automatically if an --abort-when condition becomes true:
-  down:TARGET  more than half of a region, provider, az, pool or endpoint is down
+  down:TARGET  more than half of a region, provider, az, pool or server is down
   signal:NAME  an external signal is down or stale
 
-Endpoints that the draft adds are not probed until it is published.`,
+Servers that the draft adds are not probed until it is published.`,
 		Example: "  meridian draft canary d17 --node ns1 --for 10m --abort-when signal:slo\n  meridian draft canary d17 --end",
 	}
 
 	c.Flags().StringArrayVar(&body.Nodes, "node", nil, "node that serves the draft (repeatable)")
 	c.Flags().StringVar(&body.For, "for", "10m", "duration of the canary, 10s to 168h")
-	c.Flags().BoolVar(&body.Hold, "hold", false, "do not publish automatically when the time is up")
+	c.Flags().BoolVar(&body.Hold, "hold", false, "wait for meridian draft publish when the time is up, instead of publishing (takes no value)")
 	c.Flags().StringArrayVar(&body.AbortWhen, "abort-when", nil, "abort on this condition, such as down:pool/NAME or signal:NAME (repeatable)")
 	c.Flags().BoolVar(&end, "end", false, "stop the canary now")
 

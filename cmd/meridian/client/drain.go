@@ -47,7 +47,7 @@ on waiting for the same drain.
 Use --require-safe before you power anything off. It waits in the same way, but exits with
 0 only if the result is safe, and not quiet, where the traffic has left but could return.
 No wait is held up by a server that is down, shows no traffic, and is under another drain
-whose TTL window has closed. Every wait fails if a change takes a server out of the drain.
+whose cached answers have expired. Every wait fails if a change takes a server out of the drain.
 
 To wait for a drain that exists, give its ID in place of TARGET, and no reason. The command
 then also waits for a scheduled drain to start, and for a gradual one to take its last step.
@@ -80,7 +80,7 @@ applies until the last step, even during a pause.`,
 	f.addRampFlags(c)
 	f.breakGlass.AddFlags(c)
 	c.Flags().BoolVar(&f.body.GiveWay, "give-way", false, "serve TARGET anyway while nothing else works")
-	c.Flags().BoolVar(&f.wait, "wait", false, "wait until the TTL window closes")
+	c.Flags().BoolVar(&f.wait, "wait", false, "wait until cached answers have expired")
 	c.Flags().StringVar(&f.untilBelow, "until-below", "", "also wait until less than this share of the traffic remains, such as 1% (implies --wait)")
 	c.Flags().BoolVar(&f.requireSafe, "require-safe", false, "exit with 0 only once TARGET is safe to power off (implies --until-below "+defaultUntilBelow+")")
 	c.Flags().Float64Var(&f.floor, "floor", 0, "with --until-below: also accept this rate from a source, in its own unit, such as 0.5 requests/s")

@@ -45,7 +45,7 @@ func (f *controlFlags) namesDrain(ctx context.Context, g *cli.GlobalFlags, text 
 func (f *controlFlags) awaitExisting(cmd *cobra.Command, g *cli.GlobalFlags, id string) error {
 	for _, name := range creationFlags {
 		if cmd.Flags().Changed(name) {
-			return fmt.Errorf("--%s is for a new drain, but %s is the ID of one; to change a drain, make another and lift the first", name, id)
+			return fmt.Errorf("--%s is for a new drain, but %s is the ID of one; to change a drain, make another and undrain the first", name, id)
 		}
 	}
 
@@ -106,7 +106,7 @@ func checkStillDrains(v api.Control) error {
 	case v.Phase == api.ControlPhaseRefused:
 		return fmt.Errorf("do not power off %s: its drain %s was refused when it was due: %s", v.Target, v.Id, v.Problem)
 	case v.Phase == api.ControlPhaseReturning:
-		return fmt.Errorf("do not power off %s: its drain %s is being lifted, and the clients are returning", v.Target, v.Id)
+		return fmt.Errorf("do not power off %s: its drain %s is ending, and the clients are returning", v.Target, v.Id)
 	case len(v.Escaped) > 0:
 		return fmt.Errorf("do not power off %s: a change has put %s in service outside the drain %s. Drain that too, or undo the change (meridian history). "+
 			"To wait for only what is left in %[1]s, drain it with another --reason", v.Target, cli.ShortList(v.Escaped), v.Id)

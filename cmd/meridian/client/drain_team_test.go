@@ -116,7 +116,7 @@ func TestUndrainSaysWhoMustAct(t *testing.T) {
 	n := newTeamNode(t)
 	repair := n.drain("pool/web-us-east")
 	n.drain("region/us-east")
-	if out := n.untilWaiting("undrain region/us-east --wait"); !strings.Contains(out, "waiting will not help until somebody lifts "+repair) {
+	if out := n.untilWaiting("undrain region/us-east --wait"); !strings.Contains(out, "waiting will not help until somebody undrains "+repair) {
 		t.Errorf("got\n%s\nwant the advice to lift %s", out, repair)
 	}
 
@@ -147,7 +147,7 @@ func TestWaitForADrainByID(t *testing.T) {
 		n.run("drain "+id, "", 1, "add --wait or --require-safe")
 
 		n.run("undrain "+id+" --over 1h", "", 0)
-		n.run("drain "+id+" --wait", "", 1, "is being lifted")
+		n.run("drain "+id+" --wait", "", 1, "is ending")
 		n.run("undrain "+id, "", 0)
 		n.run("drain "+id+" --wait", "", 1, "there is no drain")
 	}
@@ -161,7 +161,7 @@ func TestDrainAfterAChange(t *testing.T) {
 		id := n.drain("pool/web-us-east")
 		n.run("apply -f - --prune --yes", renamed, 0, "follows its servers, and now covers pool/www-us")
 		n.run("drain "+id+" --wait", "", 0)
-		n.run("undrain "+name+" --wait --timeout 1m", "", 0, "Lifted drain of pool/www-us ("+id+")")
+		n.run("undrain "+name+" --wait --timeout 1m", "", 0, "Undrained pool/www-us ("+id+")")
 	}
 
 	n := newTeamNode(t)
@@ -244,7 +244,7 @@ func TestUndrainNamesEveryTarget(t *testing.T) {
 	)
 
 	n.run("apply -f - --prune --yes", split.Replace(webtest.Document), 0)
-	n.run("undrain pool/right", "", 0, "Lifted drain of pool/left, pool/right")
+	n.run("undrain pool/right", "", 0, "Undrained pool/left, pool/right")
 }
 
 func TestVerdictOnTheLastIPv6Server(t *testing.T) {
@@ -274,7 +274,7 @@ func TestFormerNameOfAnotherServerLiftsNothing(t *testing.T) {
 	exchanged := strings.NewReplacer("192.0.2.11", "192.0.2.12", "192.0.2.12", "192.0.2.11").Replace(webtest.Document)
 	n.run("apply -f - --prune --yes", exchanged, 0, "now covers endpoint/web-us-east/b")
 
-	n.run("undrain endpoint/web-us-east/a", "", 1, "nothing to lift", id+" (endpoint/web-us-east/b)")
+	n.run("undrain endpoint/web-us-east/a", "", 1, "nothing to end", id+" (endpoint/web-us-east/b)")
 }
 
 func TestStatusWhileADrainGivesWay(t *testing.T) {
@@ -337,8 +337,8 @@ func TestUndrainOfAnAbsentMachine(t *testing.T) {
 	boot("B")
 	shutDown()
 
-	n.run("undrain 192.0.2.20 --dry-run", "", 0, "lifts the drain")
-	n.run("undrain 192.0.2.20", "", 0, "Lifted the drain of address/192.0.2.20 ("+id+")")
+	n.run("undrain 192.0.2.20 --dry-run", "", 0, "ends the drain")
+	n.run("undrain 192.0.2.20", "", 0, "Undrained address/192.0.2.20 ("+id+")")
 	n.run("undrain 192.0.2.20", "", 0, "has already ended")
 
 	boot("A")

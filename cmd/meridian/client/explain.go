@@ -22,8 +22,9 @@ func explainCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "explain NAME [TYPE] | FIELD",
 		Short: "Explain a DNS answer or a configuration field",
-		Long: `Show the answer a client gets and why: its location, the distances, endpoint health, the
-share of each answer and the steering decisions.
+		Long: `Show the answer a client gets and why: its location, the distances, the servers' health, the
+share of each answer and the steering decisions. --verbose adds the coordinates and their
+source, each branch's path in the configuration, the ECS scope and the state's index.
 
 --client takes any of these:
   91.10.0.1, 91.10.0.0/24    an address, or a prefix as in EDNS Client Subnet
@@ -37,7 +38,7 @@ an address in --client counts as the source, and a network gets the outside answ
 
 To ask "what if", use --assume to simulate an outage, a recovery or a drain, or --draft to
 try a document. Neither changes anything.
---assume also takes force-up:TARGET, force-down:TARGET and share:TARGET=PERCENT. An endpoint
+--assume also takes force-up:TARGET, force-down:TARGET and share:TARGET=PERCENT. A server
 without a monitor keeps its clients under down:, as it would in a real failure.
 
 Given a field such as pool.endpoints.weight, explain shows its type, unit, range, default,
@@ -99,8 +100,11 @@ func explainAnswer(cmd *cobra.Command, g *cli.GlobalFlags, args []string, from, 
 	}
 
 	media := "application/json"
-	if g.Output == "table" {
+	switch {
+	case g.Output == "table" && g.Verbose:
 		media = "text/plain"
+	case g.Output == "table":
+		media = "text/plain; detail=low" // a node of an earlier release sends the full text
 	}
 
 	call := func() (*http.Response, error) {

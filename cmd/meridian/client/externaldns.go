@@ -32,8 +32,8 @@ an editor's token, and start ExternalDNS with --provider=webhook.
 
 Hostnames become plain records. To steer one, annotate its Service or Ingress with
 external-dns.kubernetes.io/webhook-pool, and optionally webhook-weight,
-webhook-region and webhook-monitor. Its addresses then become endpoints of that pool.
-A hostname cannot add endpoints to a pool that answers for others, except a --shared-pool.
+webhook-region and webhook-monitor. Its addresses then become servers of that pool.
+A hostname cannot add servers to a pool that answers for others, except a --shared-pool.
 With --create-monitors, webhook-check takes a URL, as service create --check does.
 
 Before version 0.22, ExternalDNS reads the prefix external-dns.alpha.kubernetes.io/ instead.
@@ -74,7 +74,7 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 	c.Flags().StringVar(&listen, "listen", "127.0.0.1:8888", "address for ExternalDNS to call")
 	c.Flags().StringVar(&health, "health-listen", "", "another address that only answers health probes")
 	c.Flags().StringSliceVar(&zones, "zone", nil, "zone to manage; repeat for more (default: all)")
-	c.Flags().StringSliceVar(&shared, "shared-pool", nil, "pool to which any hostname may add endpoints; repeat for more")
+	c.Flags().StringSliceVar(&shared, "shared-pool", nil, "pool to which any hostname may add servers; repeat for more")
 	c.Flags().BoolVar(&createMonitors, "create-monitors", false, "make a monitor from the URL in each webhook-check annotation")
 	c.Flags().StringSliceVar(&removable, "allow-removal", nil, "name that ExternalDNS may remove even if that looks like an accident, or * for all; repeat for more")
 	return c

@@ -15,8 +15,8 @@ func forceCommand(g *cli.GlobalFlags) *cobra.Command {
 	}
 	for _, way := range []struct{ name, short, long, example string }{
 		{"up", "Treat a target as up", `Treat TARGET as up regardless of its health checks. Use this when a monitor is wrong.
-Measured health stays visible. This overrides older controls, including drains. To end it,
-run meridian lift.`, `  meridian force up pool/web-eu-central --reason "the monitor's certificate has expired, the pool is fine"`},
+Measured health stays visible. This overrides older drains, shares and forced states.
+To end it, run meridian lift.`, `  meridian force up pool/web-eu-central --reason "the monitor's certificate has expired, the pool is fine"`},
 		{"down", "Treat a target as down", `Treat TARGET as down regardless of its health checks. As in a real failure, minAvailable,
 panicThreshold and lastResort apply. Force a whole service down to test its lastResort. To
 end it, run meridian lift.`, `  meridian force down endpoint/web-us-east/a --reason "returns bad data" --for 1h

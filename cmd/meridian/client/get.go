@@ -62,20 +62,22 @@ func getCommand(g *cli.GlobalFlags) *cobra.Command {
   get config -o hcl         the cluster as resources for OpenTofu and Terraform
   get records ZONE [NAME]   a zone's records
   get latency [SUBJECT]     measured latency between clients and regions
-  get windows               endpoints that left the answers, and when caches expire
-  get drains                the same as get controls: drains, shares and forced states
+  get windows               servers that left the answers, and when cached answers expire
+  get drains                drains, shares and forced states (also get controls)
   get health ADDRESS        what each node's probes say of a server
-  get health POOL/ENDPOINT  each vantage's view; --history adds up to 90 days of
-                            verdicts, votes, latency and loss
+  get health POOL/ENDPOINT  the same for one pool; --history adds up to 90 days of
+                            changes, votes, latency and loss
+  get health REGION|POOL    the servers of a region or a pool
 
-In get health, MEASURED is the verdict of the health checks. EFFECTIVE is the state DNS
-uses after controls such as drains. AGREE counts the vantages that match the verdict.
-CIRCUIT is closed when up, open when down, and half-open while the endpoint gradually gets
-its clients back.
+get servers, nodes, drills, incidents, users and receivers run the commands that list those.
 
-In get services, HEALTH is what the clients get; fallback means that some are away from
-their first choice. meridian status says why. In get pools, a pool is down when failures
-leave it fewer usable endpoints than its minAvailable. In get sources, errors are
+In get health, HEALTH is what the health checks find, and SEEN BY counts the nodes that agree.
+STATE is what the answers go by, after drains and forced states. NOTE gives the IDs of those
+(see get drains), and says "recovering" while a server gradually gets its clients back.
+
+In get services, HEALTH is what the clients get; "served elsewhere" means that some are
+away from their first choice. meridian status says why. In get pools, a pool is down when
+failures leave it fewer usable servers than its minAvailable. In get sources, errors are
 "not measured" if a log has no HTTP statuses or no recent requests.
 
 -w watches until Ctrl-C. It refreshes on every cluster event and at least every 2 seconds
@@ -119,7 +121,7 @@ goes down, it reports that once and tries the next address or waits.`,
 	c.Flags().StringVar(&health.Region, "region", "", "filter health by region")
 	c.Flags().StringVar(&health.Q, "search", "", "filter health by words or an address, such as 192.0.2.10")
 	c.Flags().IntVar(&limit, "limit", 1000, "maximum number of record sets or latency subjects (0 for all)")
-	c.Flags().Var((*cli.DurationFlag)(&period), "history", "show an endpoint's health over this period, such as 24h (max 2160h)")
+	c.Flags().Var((*cli.DurationFlag)(&period), "history", "show a server's health over this period, such as 24h (max 2160h)")
 	return c
 }
 
@@ -168,7 +170,7 @@ func runGet(cmd *cobra.Command, g *cli.GlobalFlags, args, names []string, record
 		if k.name != "health" || len(args) > 1 {
 			return fmt.Errorf("--state, --pool, --region and --search only work with get health and no endpoint name; they filter the list of all endpoints, as in meridian get health --pool NAME")
 		}
-		k.items = "matching endpoints"
+		k.items = "matching servers"
 		k.list = func(c *cli.Connection, ctx context.Context) (*http.Response, error) {
 			return c.ListHealth(ctx, &health)
 		}
@@ -274,13 +276,7 @@ func (k resourceKind) fetchAndPrint(
 		return nil
 	}
 
-	if last := len(k.heading) - 1; k.defaultLastCell != "" && !slices.ContainsFunc(rows, func(row []string) bool { return row[last] != k.defaultLastCell }) {
-		k.heading = k.heading[:last]
-		for i := range rows {
-			rows[i] = rows[i][:last]
-		}
-	}
-
+	k.heading = k.withoutIdleColumn(rows)
 	heading := k.addHealthColumn(cmd.Context(), conn, addOwnerColumn(k.heading, rows, ownersOf(items)), rows, items)
 	cli.PrintTableWithin(out, max(k.minWidth, cli.LineWidth(out)), heading, rows)
 	switch {
@@ -290,6 +286,19 @@ func (k resourceKind) fetchAndPrint(
 		return k.footer(out, items)
 	}
 	return nil
+}
+
+// withoutIdleColumn drops the last cell of each row if all of them are the default, and returns the heading that fits.
+func (k resourceKind) withoutIdleColumn(rows [][]string) []string {
+	last := len(k.heading) - 1
+	if k.defaultLastCell == "" || slices.ContainsFunc(rows, func(row []string) bool { return row[last] != k.defaultLastCell }) {
+		return k.heading
+	}
+
+	for i := range rows {
+		rows[i] = rows[i][:last]
+	}
+	return k.heading[:last]
 }
 
 // withAvailableNames appends the names of the existing objects to a not-found error, unless it already lists them.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,13 +13,22 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// circuitsText lists the circuit breaker state of each of an endpoint's checks.
-func circuitsText(h api.EndpointHealth) string {
-	var list []string
-	for _, c := range h.Checks {
-		list = append(list, cli.OrDash(string(c.Circuit)))
+// healthNote says which drains, shares and forced states cover an endpoint, and whether its clients are still returning.
+func healthNote(h api.EndpointHealth) string {
+	var notes []string
+	switch ids := strings.Join(h.Controls, ","); {
+	case h.Label != nil && ids != "":
+		notes = append(notes, h.Label.Text+" ("+ids+")")
+	case h.Label != nil:
+		notes = append(notes, h.Label.Text)
+	case ids != "":
+		notes = append(notes, "under "+ids)
 	}
-	return cli.OrDash(strings.Join(list, ","))
+
+	if slices.ContainsFunc(h.Checks, func(c api.CheckHealth) bool { return c.Circuit == "half-open" }) {
+		notes = append(notes, "recovering")
+	}
+	return cli.OrDash(strings.Join(notes, "; "))
 }
 
 // agreementText formats, for each check, how many vantages currently agree with its verdict. It counts reports, because
@@ -35,7 +45,10 @@ func agreementText(h api.EndpointHealth) string {
 		list = append(list, fmt.Sprintf("%d/%d", agree, max(len(c.Verdict.Ballots), len(c.Reports))))
 	}
 
-	return cli.OrDash(strings.Join(list, ","))
+	if len(list) == 0 {
+		return "-"
+	}
+	return strings.Join(list, ",") + " nodes"
 }
 
 // printEndpointHealth prints the details of one endpoint's health from a JSON response: its verdicts, reports, samples
@@ -50,9 +63,6 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 	for _, c := range h.Checks {
 		v := c.Verdict
 		fmt.Fprintf(w, "\nMonitor %s: %s", c.Monitor, cli.ColourStatus(w, string(v.Status)))
-		if c.Circuit != "" {
-			fmt.Fprintf(w, ", circuit %s", cli.ColourStatus(w, string(c.Circuit)))
-		}
 		if v.Status == "up" && v.Ramp < 100 {
 			fmt.Fprintf(w, " with %d %% of its clients", v.Ramp)
 		}
@@ -198,13 +208,13 @@ func voteText(b api.Ballot) string {
 func printHoldReason(w io.Writer, endpoint string, v api.Verdict) {
 	switch {
 	case v.Resumed:
-		fmt.Fprintln(w, "resumed: returns to service once the vantages agree it is up")
+		fmt.Fprintln(w, "resumed: returns to service once the nodes agree it is up")
 	case v.Waits == policy.WaitsForOperator:
 		fmt.Fprintf(w, "waiting for an operator: meridian resume %s --reason TEXT\n", policy.EndpointPath(endpoint))
 	case v.Waits == policy.WaitsForPenalty:
 		fmt.Fprintln(w, "waiting for its flap penalty to end: until then it is served only if nothing else is available")
 	case v.Waits == policy.WaitsForRival:
-		fmt.Fprintln(w, "waiting for a rival to go down: this monitor allows only one endpoint per pool to be up")
+		fmt.Fprintln(w, "waiting for a rival to go down: this monitor allows only one server per pool to be up")
 	}
 
 	if len(v.Rivals) > 0 {
@@ -321,21 +331,29 @@ func certificateExpiryNote(s api.Evidence) string {
 	return ", certificate expires " + s.TlsExpiry.UTC().Format("2006-01-02")
 }
 
+// edgeText returns the status after a change, and says if the clients were only beginning to return.
+func edgeText(e api.VerdictEdge) string {
+	if e.Circuit == "half-open" {
+		return string(e.Status) + " (recovering)"
+	}
+	return string(e.Status)
+}
+
 func printVerdictChanges(w io.Writer, title string, edges []api.VerdictEdge) {
 	var rows [][]string
 	for _, e := range edges {
-		rows = append(rows, []string{e.At.UTC().Format("2006-01-02 15:04:05Z"), string(e.Was), string(e.Status), cli.OrDash(string(e.Circuit)), cli.OrDash(ballotText(e.Ballots))})
+		rows = append(rows, []string{e.At.UTC().Format("2006-01-02 15:04:05Z"), string(e.Was), edgeText(e), cli.OrDash(ballotText(e.Ballots))})
 	}
 	if len(rows) > 0 {
 		fmt.Fprintln(w, "\n"+title)
-		cli.PrintTable(w, []string{"AT", "WAS", "IS", "CIRCUIT", "BALLOTS"}, rows)
+		cli.PrintTable(w, []string{"AT", "WAS", "IS", "VOTES"}, rows)
 	}
 }
 
 // unreliableText describes an unreliable endpoint, or its pool if that is unreliable as a whole. Both results are "" for
 // other endpoints. A pool's rate can differ between its endpoints, so only the subject identifies it.
 func unreliableText(h api.EndpointHealth) (subject, text string) {
-	subject, rate := "Endpoint "+policy.EndpointPath(h.Endpoint), h.FailureRate
+	subject, rate := "Server "+policy.EndpointPath(h.Endpoint), h.FailureRate
 	if h.Unreliable == "pool" {
 		subject, rate = "Pool "+h.Pool, h.PoolFailureRate
 	}

@@ -188,20 +188,21 @@ var statusKinds = []resourceKind{
 	windowsKind,
 	primariesKind,
 	{
-		name: "health", items: "endpoints",
+		name: "health", items: "servers",
 		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, nil) },
 		get: func(c *cli.Connection, ctx context.Context, n string) (*http.Response, error) {
 			return c.GetHealth(ctx, n)
 		},
 
-		heading:  []string{"ENDPOINT", "REGION", "MEASURED", "EFFECTIVE", "CIRCUIT", "AGREE", "SINCE", "CONTROLS", "ADDRESS"},
-		minWidth: 130, // a cut name or address is useless in an incident
+		heading:         []string{"SERVER", "REGION", "HEALTH", "STATE", "SEEN BY", "SINCE", "ADDRESS", "NOTE"},
+		defaultLastCell: "-",
+		minWidth:        130, // a cut name or address is useless in an incident
 		rows: rowPerItem(func(h api.EndpointHealth) []string {
 			since := "-"
 			if at := cmp.Or(h.DrainedSince, h.DegradedSince, h.Since); !at.IsZero() {
 				since = cli.FormatDay(at, "15:04:05Z")
 			}
-			return []string{policy.EndpointPath(h.Endpoint), cli.OrDash(h.Region), measuredStatusText(h), string(h.Effective), circuitsText(h), agreementText(h), since, cli.OrDash(strings.Join(h.Controls, ",")), cli.OrDash(strings.Join(h.Addresses, ","))}
+			return []string{policy.EndpointPath(h.Endpoint), cli.OrDash(h.Region), measuredStatusText(h), string(h.Effective), agreementText(h), since, cli.OrDash(strings.Join(h.Addresses, ",")), healthNote(h)}
 		}),
 		detail: printEndpointHealth,
 		footer: printHealthWarnings,

@@ -108,7 +108,7 @@ and AAAA records become one service if they use the same routing.`,
 		},
 	}
 
-	c.Flags().StringVar(&checks, "health-checks", "", "output of aws route53 list-health-checks; without it, endpoints get no monitors")
+	c.Flags().StringVar(&checks, "health-checks", "", "output of aws route53 list-health-checks; without it, servers get no monitors")
 	c.Flags().StringVar(&blocks, "cidr-blocks", "", "output of aws route53 list-cidr-blocks, for IP-based routing")
 	return c
 }

@@ -21,26 +21,26 @@ func undrainCommand(g *cli.GlobalFlags) *cobra.Command {
 	return liftControlsCommand(g, &cobra.Command{
 		Use:   "undrain TARGET|ID",
 		Short: "Return a drained target to service",
-		Long: `Lift one drain by ID, or all drains on a target. Other drains still apply: undraining
-pool/web does not lift a drain on its region. A target that has been renamed since the drain
-began can be given by either name.
+		Long: `End one drain by ID, or all drains on a target. Other drains still apply: undraining
+pool/web does not end a drain on its region. A target that has been renamed since the drain
+began can be given by either name. To end a share or a forced state, use meridian lift.
 
-With a target, the command asks on a terminal before it lifts somebody else's drain, or
+With a target, the command asks on a terminal before it ends somebody else's drain, or
 cancels a scheduled one beside an active one. It never asks a script, which should therefore
-lift its own drain by ID.
+undrain by the ID of its own drain.
 
 Servers that are down are probed at once. With --wait, the command returns when the
 target is up and eligible on every reachable node, or exits with 1 at --timeout. The drain
-stays lifted in either case. If the monitor has a ramp, traffic may still be returning. The
+has ended in either case. If the monitor has a ramp, traffic may still be returning. The
 command does not wait for a server that is down and stays under another drain, but at least
 one server must return.
 
-With --over, clients return gradually and the drain is lifted at the end.
+With --over, clients return gradually and the drain ends with the last step.
 
 With --break-glass, a node that is behind suspends the drain until it catches up, for at
 most 24h.`,
-		Example:           "  meridian undrain region/us-east\n  meridian undrain c17 --wait --timeout 2m\n  meridian undrain region/us-east --over 10m",
-		Args:              cli.ExactlyOneArg("TARGET or ID", "a drain or other override from meridian get drains"),
+		Example:           "  meridian undrain us-east\n  meridian undrain c17 --wait --timeout 2m\n  meridian undrain region/us-east --over 10m",
+		Args:              cli.ExactlyOneArg("TARGET or ID", "see meridian get drains"),
 		ValidArgsFunction: cli.CompleteArgs(g, controlNames("drain")),
 	}, "drain", "drained")
 }
@@ -49,14 +49,16 @@ most 24h.`,
 func liftCommand(g *cli.GlobalFlags) *cobra.Command {
 	return liftControlsCommand(g, &cobra.Command{
 		Use:   "lift TARGET|ID",
-		Short: "Lift a drain, share or forced state",
-		Long: `Lift one control by ID, or all controls on a target: drains, shares, force up and force
-down. Other controls that cover the same endpoints still apply. With a target, the command
-asks on a terminal as meridian undrain does.`,
+		Short: "End a share or a forced state",
+		Long: `End a share or a forced state by its ID. With a target, end everything on that target:
+its shares, its forced states and its drains too. To end only drains, use meridian undrain.
+
+Whatever covers the same servers through another target still applies. With a target, the
+command asks on a terminal as meridian undrain does.`,
 		Example:           "  meridian lift c17\n  meridian lift service/www.example.com\n  meridian lift pool/web --over 10m",
-		Args:              cli.ExactlyOneArg("TARGET or ID", "a drain or other override from meridian get drains"),
+		Args:              cli.ExactlyOneArg("TARGET or ID", "see meridian get drains"),
 		ValidArgsFunction: cli.CompleteArgs(g, controlNames("")),
-	}, "", "drained or overridden")
+	}, "", "under a share, a forced state or a drain")
 }
 
 // liftControlsCommand makes c a command that lifts controls by ID or target. A target matches controls with the given
@@ -108,7 +110,7 @@ func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word stri
 		if len(found) == 0 {
 			target = cmp.Or(target, conn.HostnameTarget(cmd.Context(), args[0]))
 			if drains := otherDrains(cmd, conn, target, list.Items); drains != nil {
-				return fmt.Errorf("nothing was lifted, because %s is not drained by its address, but %s", args[0], strings.Join(drains, "\nand "))
+				return fmt.Errorf("nothing was changed, because %s is not drained by its address, but %s", args[0], strings.Join(drains, "\nand "))
 			}
 			if cluster, err := cli.FetchCluster(cmd.Context(), conn); err == nil && cluster.Leader == "" {
 				return fmt.Errorf("%s is not %s on node %s, but that node has no leader and may have missed changes; try again when meridian status shows one", args[0], word, cluster.Node)
@@ -119,10 +121,13 @@ func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word stri
 				}
 				return wait.await(cmd, g, conn, []api.Control{{Id: ended[0].Id, Target: ended[0].Target, Action: "drain"}})
 			}
-			if len(others) == 0 {
-				return fmt.Errorf("%s is not %s; there are no drains or other overrides to lift", args[0], word)
+			if advice := nonDrainsOn(args[0], target, list.Items); advice != nil {
+				return fmt.Errorf("nothing was changed, because %s is not drained, but %s", args[0], strings.Join(advice, "\nand "))
 			}
-			return fmt.Errorf("%s is not %s, so there is nothing to lift; current drains and other overrides: %s", args[0], word, strings.Join(others, ", "))
+			if len(others) == 0 {
+				return fmt.Errorf("%s is not %s; there are no drains, shares or forced states", args[0], word)
+			}
+			return fmt.Errorf("%s is not %s, so there is nothing to end; current drains, shares and forced states: %s", args[0], word, strings.Join(others, ", "))
 		}
 
 		for _, v := range list.Items {
@@ -148,7 +153,7 @@ func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word stri
 		return wait.await(cmd, g, conn, found)
 	}
 
-	c.Flags().StringVar(&over, "over", "", "return clients gradually over this period, such as 10m (default: all at once)")
+	c.Flags().StringVar(&over, "over", "", "how long the clients take to return, in even steps, such as 10m (default: all at once)")
 	wait.addFlags(c)
 	cli.AddYesFlag(c, &yes)
 	breakGlass.AddFlags(c)
@@ -176,7 +181,30 @@ func otherDrains(cmd *cobra.Command, conn *cli.Connection, target string, contro
 		if policy.IsEndpointID(v.Target) {
 			scope = "in pool " + policy.PoolOf(v.Target)
 		}
-		list = append(list, fmt.Sprintf("%s, by %s for %q; to lift that: meridian undrain %s", scope, cmp.Or(v.ActorName, v.Actor), v.Reason, v.Id))
+		list = append(list, fmt.Sprintf("%s, by %s for %q; to end that: meridian undrain %s", scope, cmp.Or(v.ActorName, v.Actor), v.Reason, v.Id))
+	}
+	return list
+}
+
+// nonDrainsOn describes the shares and forced states on the target that text names, each with the command that ends it.
+// target is "" if no drain has that name.
+func nonDrainsOn(text, target string, controls []api.Control) (list []string) {
+	for _, v := range controls {
+		named, _ := controlTarget(text, "", []api.Control{v})
+		if v.Action == "drain" || !slices.Contains(namesOf(v), cmp.Or(named, target)) {
+			continue
+		}
+
+		what := "forced " + strings.TrimPrefix(v.Action, "force-")
+		if v.Action == "share" {
+			what = "limited to a share"
+		}
+
+		if v.Drill != "" {
+			list = append(list, fmt.Sprintf("%s is in drill %s; to end that, run meridian drill abort %[2]s, or meridian lift %s", v.Target, v.Drill, v.Id))
+		} else {
+			list = append(list, fmt.Sprintf("%s is %s; to end that, run meridian lift %s", v.Target, what, v.Id))
+		}
 	}
 	return list
 }
@@ -253,7 +281,7 @@ func liftControls(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 	var bodies []json.RawMessage
 	for i, v := range found {
 		call := func() (*http.Response, error) { return conn.DeleteControl(ctx, v.Id, params) }
-		if done, err := dryRun.Preview(cmd, g, conn, call, fmt.Sprintf("lifts the %s of %s (%s)", v.Action, targetText(v), v.Id)); done || err != nil {
+		if done, err := dryRun.Preview(cmd, g, conn, call, fmt.Sprintf("ends the %s of %s (%s)", v.Action, targetText(v), v.Id)); done || err != nil {
 			if err != nil || i == len(found)-1 {
 				return err
 			}
@@ -262,7 +290,7 @@ func liftControls(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 
 		result, r, err := cli.Decode[api.WriteResult](cli.ReadResponse(call()))
 		if err != nil {
-			return fmt.Errorf("cannot lift %s on %s: %w", v.Id, v.Target, err)
+			return fmt.Errorf("cannot end %s on %s: %w", v.Id, v.Target, err)
 		}
 
 		bodies = append(bodies, r.Body)
@@ -273,6 +301,10 @@ func liftControls(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 		switch {
 		case g.BreakGlass && !v.Local:
 			fmt.Fprintf(out, "Suspended the drain of %s (%s) on this node.\n", v.Target, v.Id)
+		case params == nil && v.Action == "drain":
+			fmt.Fprintf(out, "Undrained %s (%s).\n", targetText(v), v.Id)
+		case v.Action == "drain":
+			fmt.Fprintf(out, "Undraining %s (%s) gradually over %s.\n", targetText(v), v.Id, params.Over)
 		case params == nil:
 			fmt.Fprintf(out, "Lifted %s of %s (%s).\n", v.Action, targetText(v), v.Id)
 		default:

@@ -33,7 +33,7 @@ func confirmLift(cmd *cobra.Command, conn *cli.Connection, found []api.Control, 
 
 	if asks && !yes && cli.IsTerminal(cmd.InOrStdin()) && cli.IsTerminal(cmd.OutOrStdout()) {
 		if len(found) > 1 {
-			warnings = append(warnings, "To lift only one, give its ID instead; see meridian get drains.")
+			warnings = append(warnings, "To end only one, give its ID instead; see meridian get drains.")
 		}
 		return cli.Confirm(cmd, false, strings.Join(warnings, "\n"))
 	}
@@ -60,7 +60,7 @@ func unintendedLifts(cmd *cobra.Command, conn *cli.Connection, found []api.Contr
 		var what string
 		switch {
 		case isKnown && (v.Drill != "" || v.Actor != caller.Actor):
-			what = "lifts somebody else's"
+			what = "ends somebody else's"
 		case anyActive && isScheduled(v):
 			what = "also cancels the scheduled"
 		default:

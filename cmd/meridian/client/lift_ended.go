@@ -41,7 +41,7 @@ func liftEnded(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, end
 	bodies := []json.RawMessage{}
 	for _, d := range waiting {
 		call := func() (*http.Response, error) { return conn.DeleteControl(cmd.Context(), d.Id, nil) }
-		if done, err := dryRun.Preview(cmd, g, conn, call, fmt.Sprintf("lifts the drain of %s (%s)", d.Target, d.Id)); err != nil {
+		if done, err := dryRun.Preview(cmd, g, conn, call, fmt.Sprintf("ends the drain of %s (%s)", d.Target, d.Id)); err != nil {
 			return err
 		} else if done {
 			continue
@@ -49,11 +49,11 @@ func liftEnded(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, end
 
 		r, err := cli.ReadResponse(call())
 		if err != nil {
-			return fmt.Errorf("cannot lift %s on %s: %w", d.Id, d.Target, err)
+			return fmt.Errorf("cannot end %s on %s: %w", d.Id, d.Target, err)
 		}
 
 		bodies = append(bodies, r.Body)
-		text += fmt.Sprintf("Lifted the drain of %s (%s). Its machine is gone, and gets clients if it returns.\n", d.Target, d.Id)
+		text += fmt.Sprintf("Undrained %s (%s). Its machine is gone, and gets clients if it returns.\n", d.Target, d.Id)
 	}
 
 	if text == "" { // a dry run

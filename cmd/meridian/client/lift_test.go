@@ -114,7 +114,7 @@ func TestUndrainWaits(t *testing.T) {
 		{"--wait", "up", func(m *policy.MemberStatus) { m.Withheld = []string{"pool/other"} }, 0, "is up"},
 		{"--wait", "up", func(m *policy.MemberStatus) { m.Reachable = false }, 0, "Not reached: ns1"},
 		{"--wait --timeout 10ms -o json", "down", nil, 1, "stopped waiting after 10ms"},
-		{"--wait --dry-run", "down", nil, 0, "lifts the drain"},
+		{"--wait --dry-run", "down", nil, 0, "ends the drain"},
 		{"--wait --timeout 0s", "up", nil, 1, "not a positive duration"},
 		{"--timeout 1m", "up", nil, 1, "needs --wait"},
 	} {

@@ -90,9 +90,9 @@ func (w *liftWait) await(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Conne
 	}
 
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return fmt.Errorf("stopped waiting after %v: %s. The %s stays lifted%s", w.limit, last, lifted[0].Action, r.advice())
+		return fmt.Errorf("stopped waiting after %v: %s. The %s has still ended%s", w.limit, last, lifted[0].Action, r.advice())
 	}
-	return fmt.Errorf("stopped waiting because the command was interrupted: %s. The %s stays lifted", last, lifted[0].Action)
+	return fmt.Errorf("stopped waiting because the command was interrupted: %s. The %s has still ended", last, lifted[0].Action)
 }
 
 // readiness finds out whether a target can serve.
@@ -259,7 +259,7 @@ func (r *readiness) unfitEndpoint(ctx context.Context) (string, error) {
 	case len(problems) > 0:
 		return cli.ShortList(sortedDistinct(problems)) + cmp.Or(r.liftAdvice(holding), resumeAdvice(held)), nil
 	case len(r.skipped) > 0 && len(r.skipped) == len(r.covered):
-		return "no server of " + r.target + " returns; " + needsAction + " somebody repairs one and lifts its drain", nil
+		return "no server of " + r.target + " returns; " + needsAction + " somebody repairs one and undrains it", nil
 	}
 
 	index, err := strconv.ParseUint(resp.Header.Get("X-Index"), 10, 64)
@@ -289,7 +289,12 @@ func (r *readiness) liftAdvice(ids []string) string {
 	}
 
 	c := r.controls[i]
-	text := fmt.Sprintf("; %s somebody lifts %s, by %s, for %q", needsAction, c.Id, cmp.Or(c.ActorName, c.Actor), c.Reason)
+	verb := "lifts"
+	if c.Action == "drain" {
+		verb = "undrains"
+	}
+
+	text := fmt.Sprintf("; %s somebody %s %s, by %s, for %q", needsAction, verb, c.Id, cmp.Or(c.ActorName, c.Actor), c.Reason)
 	if !c.ExpiresAt.IsZero() {
 		text += ", or it expires at " + cli.FormatTime(c.ExpiresAt)
 	}

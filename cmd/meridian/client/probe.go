@@ -19,7 +19,7 @@ func probeCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "probe POOL/ENDPOINT|ADDRESS",
 		Short: "Probe a server now and show the timings",
-		Long: `Run an endpoint's health check once and show the result. This does not affect its verdict.
+		Long: `Run a server's health check once and show the result. This does not mark it up or down.
 Use --vantage to probe from another node. The result names the address from which the probe
 left. The machine's routes choose it, so it may not be the node's own.
 
@@ -66,7 +66,7 @@ Exits with 2 if the probe fails.`,
 	}
 
 	c.Flags().StringVar(&request.Vantage, "vantage", "", "node to probe from (default: the node you are connected to)")
-	c.Flags().StringVar(&request.Monitor, "monitor", "", "monitor to use, if the endpoint has several")
+	c.Flags().StringVar(&request.Monitor, "monitor", "", "monitor to use, if the server has several")
 	_ = c.RegisterFlagCompletionFunc("vantage", completeEach(g, cli.MemberNames)) // fails only for an unknown flag
 	_ = c.RegisterFlagCompletionFunc("monitor", completeEach(g, kindNames("monitors")))
 	return c

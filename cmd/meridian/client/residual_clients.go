@@ -22,14 +22,14 @@ func residualCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "residual ID|TARGET",
 		Short: "Show clients that still reach drained servers",
-		Long: `List client networks seen at drained endpoints after the TTL window closed. These usually
+		Long: `List client networks seen at drained servers after cached answers expired. These usually
 sit behind resolvers that extend TTLs, or run programs that never resolve the name again.
 The data comes from access logs that you send with meridian sidecar or PUT /api/v1/observations.
 
-Give a control's ID, or a TARGET with --since. TARGET is one of
+Give a drain's ID, or a TARGET with --since. TARGET is one of
 ` + targetFormsHelp + `.`,
 		Example:           "  meridian residual c17\n  meridian residual us-east --since 2h",
-		Args:              cli.ExactlyOneArg("ID or TARGET", "a drain or other override from meridian get drains"),
+		Args:              cli.ExactlyOneArg("ID or TARGET", "see meridian get drains"),
 		ValidArgsFunction: cli.CompleteArgs(g, controlNames("")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			target, err := residualTarget(cmd.Context(), g, args[0], since != "")
@@ -49,7 +49,7 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 				}
 				params = api.GetResidualParams{Target: target, Since: at.UTC()}
 			} else if since != "" {
-				return errors.New("--since only works with a target, such as region/us-east; when you give the ID of a drain or other traffic override, such as c17, leave out --since")
+				return errors.New("--since only works with a target, such as region/us-east; when you give the ID of a drain, such as c17, leave out --since")
 			}
 
 			conn, err := g.Connect()

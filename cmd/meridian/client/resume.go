@@ -21,14 +21,14 @@ func resumeCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "resume POOL/ENDPOINT|ADDRESS --reason TEXT",
 		Short: "Return a server to service after a manual hold",
-		Long: `A monitor with resume: manual keeps a failed endpoint down until you resume it. The
-endpoint then returns to service once the vantages agree it is up. The next failure holds
-it again. One command covers all of the endpoint's monitors, and you can run it before the
-endpoint has recovered.
+		Long: `A monitor with resume: manual keeps a failed server down until you resume it. The
+server then returns to service once the nodes agree it is up. The next failure holds
+it again. One command covers all of its monitors in one pool, and you can run it before the
+server has recovered.
 
-Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
+Other servers recover automatically. To end a drain, use meridian undrain.`,
 		Example:           `  meridian resume db-eu/a --reason "data verified"`,
-		Args:              cli.ExactlyOneArg("POOL/ENDPOINT", "an endpoint's name from meridian get health"),
+		Args:              cli.ExactlyOneArg("POOL/ENDPOINT", "a server's name from meridian get health"),
 		ValidArgsFunction: cli.CompleteArgs(g, endpointNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if strings.TrimSpace(reason) == "" {
@@ -58,7 +58,7 @@ Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 			}
 
 			name := policy.EndpointPath(endpoint)
-			done := fmt.Sprintf("Resumed %s. It returns to service once the vantages agree it is up. Reason: %s", name, reason)
+			done := fmt.Sprintf("Resumed %s. It returns to service once the nodes agree it is up. Reason: %s", name, reason)
 			return cli.SendWrite(cmd, g, call, done, func(out io.Writer) {
 				fmt.Fprintf(out, "Follow it: meridian get health %s -w\n", cli.ShellQuote(name))
 				cli.PrintNoUndo(out, "to keep it out of service, run meridian drain endpoint/"+name+" --reason TEXT")

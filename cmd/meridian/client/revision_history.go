@@ -24,7 +24,7 @@ func historyCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "history",
 		Short: "List revisions, newest first",
 		Long: `List revisions, newest first, with who made each one and why. Every operator change
-creates a revision; health verdicts do not. Consecutive registrations of servers and
+creates a revision; changes of health do not. Consecutive registrations of servers and
 renewals of certificates share one line; -o json and meridian audit list each of them.
 
   meridian diff 17      shows what revision 17 changed

@@ -46,8 +46,8 @@ including other people's, so preview it with --dry-run. To revert a single revis
 meridian undo.
 
 A rollback creates a new revision and passes the same checks as any change. It asks before
-deleting objects. Tokens, secrets and members are not affected. Nor are controls, except
-that a drain stays with its servers.`,
+deleting objects. Tokens, secrets and members are not affected. Nor are drains, shares and
+forced states, except that a drain stays with its servers.`,
 		Example: "  meridian rollback 16 --dry-run\n  meridian rollback 16 --reason \"the new weights overload Frankfurt\"",
 	})
 }
@@ -71,8 +71,8 @@ func undoCommand(g *cli.GlobalFlags) *cobra.Command {
 Find the revision with meridian history, or with meridian audit --actor or --object.
 
 This fails if a later revision changed the same object, unless it only changed other
-endpoints of a pool. Undo that revision first, or use meridian rollback. To end a drain or
-another control, use meridian lift.
+servers of a pool. Undo that revision first, or use meridian rollback. To end a drain, use
+meridian undrain, and for a share or a forced state meridian lift.
 
 An undo creates a new revision and passes the same checks as any change. It asks before
 deleting objects. If a review rule applies, use meridian draft create --undo.`,

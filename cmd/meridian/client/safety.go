@@ -24,10 +24,10 @@ would overload a region or pool, or has an unknown effect on it. Each rule has a
 
   satisfied  the rule is met, with room to drain more
   at-limit   the rule is met, but nothing else it covers can be taken out
-  unhealthy  failed endpoints break the rule; controls alone would not
-  acting     nothing is available, so all undrained endpoints are served
+  unhealthy  failed servers break the rule; drains and shares alone would not
+  acting     nothing is available, so all undrained servers are served
              (appliesTo: [automation])
-  broken     an override, or a control older than the rule, breaks it`,
+  broken     an --override, or a drain or share older than the rule, breaks it`,
 		Example: "  meridian safety\n  meridian safety -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

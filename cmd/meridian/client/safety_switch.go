@@ -35,8 +35,8 @@ func switchSetCommand(g *cli.GlobalFlags, word string, on bool) *cobra.Command {
 	c := &cobra.Command{
 		Use:   word + " NAME --reason TEXT",
 		Short: "Turn a switch " + word,
-		Long: "Turn a switch " + word + `. A safety rule with gate: NAME allows changes to the controls
-it covers only while that switch is on.`,
+		Long: "Turn a switch " + word + `. A safety rule with gate: NAME allows changes to the drains,
+shares and forced states that it covers only while that switch is on.`,
 		Example: "  meridian switch " + word + " change-window --reason CHG-4711",
 		Args:    cli.ExactlyOneArg("NAME", "such as change-window"),
 		RunE: func(cmd *cobra.Command, args []string) error {

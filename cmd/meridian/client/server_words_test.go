@@ -104,11 +104,11 @@ func TestUndrainNamesOtherDrains(t *testing.T) {
 	t.Parallel()
 	s := newSmallTeam(t)
 	wantOutput(t, s.addr, "drain endpoint/one-us-east/server-1 --reason disk", 0)
-	s.reads("undrain 192.0.2.71", "nothing was lifted", `in pool one-us-east, by bootstrap for "disk"; to lift that: meridian undrain c`)
+	s.reads("undrain 192.0.2.71", "nothing was changed", `in pool one-us-east, by bootstrap for "disk"; to end that: meridian undrain c`)
 
 	out := s.reads("drain 192.0.2.71 --reason kernel", "Drained")
 	s.reads("get drain "+regexp.MustCompile(`c\d+`).FindString(out), "192.0.2.71  two-us-east")
-	s.reads("undrain 192.0.2.71", "Lifted", "192.0.2.71 stays drained in pool one-us-east")
+	s.reads("undrain 192.0.2.71", "Undrained", "192.0.2.71 stays drained in pool one-us-east")
 }
 
 func TestDualStackServerIsListedOnce(t *testing.T) {
@@ -186,13 +186,13 @@ func TestServerIsDrainedAsItIsListed(t *testing.T) {
 	s.reads("drain lb.example.org --reason patch", "found no server or service")
 	s.reads("drain LB.example.net. --reason patch", "Drained address/lb.example.net")
 	s.reads("server list lb.example.net", "drained")
-	s.reads("undrain lb.example.net", "Lifted drain of address/lb.example.net")
+	s.reads("undrain lb.example.net", "Undrained address/lb.example.net")
 	s.reads("drain 192.0.2.71+2001:db8::71 --reason patch", "Drained address/192.0.2.71")
 
 	out, _ := runLine(t, s.addr, "drain endpoint/one-eu-central/server-1 --reason disk", "")
-	s.reads("undrain lb.example.net", "nothing was lifted", "in pool one-eu-central")
+	s.reads("undrain lb.example.net", "nothing was changed", "in pool one-eu-central")
 	lifted, _ := runLine(t, s.addr, "undrain "+regexp.MustCompile(`c\d+`).FindString(out), "")
-	if want := "Lifted drain of lb.example.net in pool one-eu-central"; !strings.Contains(lifted, want) {
+	if want := "Undrained lb.example.net in pool one-eu-central"; !strings.Contains(lifted, want) {
 		t.Errorf("want %q in\n%s", want, lifted)
 	}
 }

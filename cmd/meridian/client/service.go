@@ -86,7 +86,7 @@ is a cloud region, an airport code or a city, or else from its server's address.
 
 	f := c.Flags()
 	f.StringVar(&o.outline.Check, "check", "", checkUsage)
-	f.StringArrayVar(&o.servers, "server", nil, "a server's region and its IP address, IPV4+IPV6 or hostname, as `REGION=ADDRESS`; repeatable")
+	f.StringArrayVar(&o.servers, "server", nil, "a server to send clients to: its region and its IP address, IPV4+IPV6 or hostname, as `REGION=ADDRESS`; repeatable")
 	f.BoolVar(&o.outline.Failover, "failover", false, "use the regions in the order given, instead of the nearest")
 	f.StringArrayVar(&o.places, "place", nil, placeUsage)
 	f.StringVar(&o.outline.Zone, "zone", "", "zone to create if none contains the name (default: the name's parent)")

@@ -55,7 +55,7 @@ func TestStatusThroughAnIncident(t *testing.T) {
 	setUSEast(policy.Up)
 	wantOutput(t, addr, "drain us-east --reason kernel", 0, "Drained region/us-east")
 	wantOutput(t, addr, "status", 2, "us-east is drained; its clients are sent to eu-central", "kernel; set by token bootstrap", "with no end", "meridian undrain region/us-east")
-	wantOutput(t, addr, "undrain us-east --verbose", 0, "Lifted drain of region/us-east", "ON DISK")
+	wantOutput(t, addr, "undrain us-east --verbose", 0, "Undrained region/us-east", "ON DISK")
 	wantOutput(t, addr, "status", 0)
 }
 
@@ -66,7 +66,7 @@ func TestTargetsByNameAlone(t *testing.T) {
 		"web-eu": "pool/web-eu", "web-us-east/a": "endpoint/web-us-east/a", "b": "endpoint/web-us-east/b", "aws": "provider/aws",
 	} {
 		wantOutput(t, addr, "drain "+name+" --reason r", 0, "Drained "+target)
-		wantOutput(t, addr, "lift "+name, 0, "Lifted drain of", "Undo: meridian drain "+target)
+		wantOutput(t, addr, "lift "+name, 0, "Undrained", "Undo: meridian drain "+target)
 	}
 
 	wantOutput(t, addr, "drain a --reason r", 1, `"a" is ambiguous; write one of endpoint/web-eu/a, endpoint/web-us-east/a`)

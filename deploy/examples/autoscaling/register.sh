@@ -28,7 +28,7 @@ leave() {
   deleted=$?
   [ $drained = 0 ] || sleep $((ttl + 1))
 
-  # The drain would soon end by itself. Lifting it lets the server restart at once.
+  # The drain would soon end by itself. Ending it now lets the server restart at once.
   id=$(printf '%s\n' "$drain" | sed -n 's/^id: //p')
   [ $deleted = 0 ] && [ -n "$id" ] && meridian undrain "$id"
   exit $deleted

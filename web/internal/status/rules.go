@@ -15,7 +15,7 @@ import (
 
 // ruleStates holds the words and the next step for the states of a safety rule that are a problem.
 var ruleStates = map[string]struct{ text, next string }{
-	safety.Broken:    {"is violated", "Lift a drain, or change the rule"},
+	safety.Broken:    {"is violated", "Undrain something, or change the rule"},
 	safety.Unhealthy: {"is not met, because servers are down", "Bring them back"},
 	safety.Acting:    {"keeps servers in the answers although they are down", "Bring them back, or change the rule"},
 }

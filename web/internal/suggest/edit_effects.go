@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // A move is an endpoint before and after an edit. One of the two may be nil.
@@ -99,13 +100,13 @@ func (ed *editor) controlWarnings(c *policy.Control, moves []move) (list []strin
 		case !is || (m.was != nil && addressOf(m.was) == addressOf(m.is)):
 		case !was && applyWarns && c.Active() && c.Removes():
 		default:
-			list = append(list, fmt.Sprintf("the %s covers %s too, until you run meridian lift %s", control, addressOf(m.is), c.ID))
+			list = append(list, fmt.Sprintf("the %s covers %s too, until you run %s", control, addressOf(m.is), wording.EndCommand(c)))
 		}
 	}
 
 	list = distinct(list)
 	if shrinks && !applyWarns && len(ed.next.EndpointsOf(t)) == 0 {
-		list = append(list, fmt.Sprintf("the %s then covers no server; to end it, run meridian lift %s", control, c.ID))
+		list = append(list, fmt.Sprintf("the %s then covers no server; to end it, run %s", control, wording.EndCommand(c)))
 	}
 	return list
 }

@@ -53,7 +53,7 @@ func commandList(root *cobra.Command, label func(*cobra.Command) string) []byte 
 
 This page lists every command, grouped by job. Add `+"`--help`"+` to a command to see its flags and examples. The manual that
 a node serves at `+"`/docs`"+` has the same help, and its search finds any flag. The flags that commands share are in the
-help of %s itself.
+full help of %s itself, `+"`meridian help --all`"+`.
 `, label(root))
 
 	for _, g := range groupsOf(root) {

@@ -63,7 +63,7 @@ func TestRollingDeploymentLiftsItsDrain(t *testing.T) {
 		}
 
 		err = cmd.Wait()
-		if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(output, "Lifted drain") {
+		if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(output, "Undrained") {
 			t.Errorf("%+v: got %v, want the drain lifted and exit code 1:\n%s", way, err, output)
 		}
 		if left, err := c.RunCLI(0, "get", "controls"); err != nil || strings.Contains(left, "deployment") {

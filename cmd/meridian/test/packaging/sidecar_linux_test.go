@@ -79,7 +79,7 @@ func sidecarsUnderSystemd(t *testing.T, base, packages string) {
 			web.expect("systemctl kill --kill-who=main -s KILL meridian-sidecar", "")
 			awaitOutput(t, web, "journalctl -u meridian-sidecar", "Keep-alive is on again")
 			awaitOutput(t, web, "systemctl show -P SubState meridian-sidecar", "running")
-			awaitOutput(t, node, "meridian undrain "+server.addr+" --wait", "Lifted")
+			awaitOutput(t, node, "meridian undrain "+server.addr+" --wait", "Undrained")
 
 			shutDownUnderLoad(t, node, web, server.addr)
 		})

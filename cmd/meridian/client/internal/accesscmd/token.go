@@ -44,13 +44,13 @@ func tokenCreateCommand(g *cli.GlobalFlags) *cobra.Command {
   admin         can also manage tokens, secrets and members
   node          can only join nodes and agents to the cluster
   agent         can only join agents, which do not get the cluster's keys
-  drain-status  can only ask whether an endpoint is drained
+  drain-status  can only ask whether a server is drained
   observer      can also send request counts and, only within its scopes, loads
   sidecar       can only do the jobs of meridian sidecar, within its scopes
 
 Scopes limit what an operator, editor or observer can change, but not reading. A scope is
-zone/NAME, service/NAME, region/NAME (including its availability zones and endpoints) or
-pool/NAME (including its endpoints). Wildcards match a whole kind (pool/*), a prefix
+zone/NAME, service/NAME, region/NAME (including its availability zones and servers) or
+pool/NAME (including its servers). Wildcards match a whole kind (pool/*), a prefix
 (pool/us-*) or subdomains (zone/*.example.com). A scoped editor also needs secret/NAME to
 attach that secret to a pool or a switchover, or to change where it is sent, but not to use
 it as a ca or pin.

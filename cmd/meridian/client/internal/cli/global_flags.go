@@ -50,7 +50,7 @@ func AddGlobalFlags(root *cobra.Command) *GlobalFlags {
 	f.StringVar(&g.CA, "ca", "", "CA certificate file for an HTTPS API (MERIDIAN_CA; default: system roots)")
 	f.StringVar(&g.context, "context", "", "saved context to use (MERIDIAN_CONTEXT; see meridian context)")
 	f.StringVarP(&g.Output, "output", "o", "table", "output format: table, json or yaml")
-	f.BoolVar(&g.Verbose, "verbose", false, "show when each node applied a change, every edge, and more problems in status")
+	f.BoolVar(&g.Verbose, "verbose", false, "show more detail, such as when each node applied a change, or the DNS behind explain")
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"table", "json", "yaml"}, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
 	_ = root.RegisterFlagCompletionFunc("context", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		return CompleteContexts(cmd, nil, prefix)

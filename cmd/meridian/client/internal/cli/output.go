@@ -267,7 +267,7 @@ var statusColours = map[string]string{
 
 // statusColumns holds the headings of columns whose cells start with a status word.
 var statusColumns = map[string]bool{
-	"MEASURED": true, "EFFECTIVE": true, "CIRCUIT": true, "STATUS": true, "SEES": true, "SAYS": true, "VOTED": true,
+	"STATUS": true, "SEES": true, "SAYS": true, "VOTED": true,
 	"WAS": true, "IS": true, "STATE": true, "REACHED": true, "HEALTH": true,
 }
 

@@ -27,8 +27,8 @@ func backupCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Back up the cluster to a file",
-		Long: `Back up the configuration document, zones, controls, tokens, users and secrets. Use
-meridian restore to load the file into this cluster or another one.
+		Long: `Back up the configuration document, zones, drains, shares, forced states, tokens, users
+and secrets. Use meridian restore to load the file into this cluster or another one.
 
 A backup needs no leader, so you can take one from any surviving node.
 

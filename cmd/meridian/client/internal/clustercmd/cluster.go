@@ -97,7 +97,7 @@ func clusterRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "remove NODE",
 		Short: "Permanently remove a node or an agent",
 		Long: `Permanently remove a node or an agent, by name or ID. It no longer counts toward the Raft
-quorum or health verdicts. The machine can rejoin with an empty data directory.
+quorum or votes on health. The machine can rejoin with an empty data directory.
 
 Stop a node first. You cannot remove a node that was heard from in the last 10 seconds, or
 the node you are connected to. Agents can be removed while they run.

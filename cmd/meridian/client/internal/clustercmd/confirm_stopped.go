@@ -22,7 +22,7 @@ func clusterConfirmStoppedCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "confirm-stopped NODE...",
 		Short: "State that silent nodes are off, so that drains do not wait for them",
 		Long: `State that silent nodes are switched off. A silent node may only be cut off, and still send
-clients to drained servers, so no TTL window closes without it. After this command, windows
+clients to drained servers, so no drain finishes without it. After this command, TTL windows
 count from your statement, and name you.
 
 Check first that each node really is off, for example in your provider's console. The

@@ -32,9 +32,9 @@ func clusterRekeyCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "rekey",
 		Short: "Replace the cluster's CA and keys, to shut out a stolen node",
 		Long: `Replace the cluster's CA, every member's key, the cluster key and the backup passphrase.
-DNS, failovers and drains go on. Every member gets the new keys, so first remove a lost node
-with meridian cluster remove --evict. A rekey is refused while a voter is silent or lags.
-A silent edge gets the new keys when it returns.
+DNS, automatic failovers and drains go on. Every member gets the new keys, so first remove a
+lost node with meridian cluster remove --evict. A rekey is refused while a voter is silent or
+lags. A silent edge gets the new keys when it returns.
 
 All sessions end, and existing tokens no longer admit members. The admin token bootstrap is
 replaced. The new one is shown once, and saved in your contexts that had the old one. With

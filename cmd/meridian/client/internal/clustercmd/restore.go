@@ -42,13 +42,14 @@ func restoreCommand(g *cli.GlobalFlags) *cobra.Command {
 		Long: `Restore the configuration, zones and secrets from a backup as one atomic change. DNS keeps
 answering throughout. Requires the admin role.
 
-Members, the audit log, tokens, users and active drains are kept. The backup's controls
-are added unless you pass --controls=false. Pass --access to restore its tokens and users
-too. A new, unconfigured cluster gets everything in the backup, unless you pass --access=false.
+Members, the audit log, tokens, users and active drains are kept. The backup's drains, shares
+and forced states are added unless you pass --controls=false. Pass --access to restore its
+tokens and users too. A new, unconfigured cluster gets everything in the backup, unless you pass
+--access=false.
 
 The cluster opens its own backups from before a rekey or a change of the passphrase by itself.
 
-The command asks before it deletes anything or brings back a control. The previous state
+The command asks before it deletes anything or brings back one of those. The previous state
 is saved in your cache directory so you can undo the restore.
 
 A backup cannot go through a draft, so use --override for review rules as well as safety
@@ -88,7 +89,7 @@ rules.`,
 	r.passphrase.AddFileFlag(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes and their effect on clients")
 	c.Flags().BoolVar(&r.access, "access", false, "also restore tokens, users, TSIG keys and OIDC settings, and keep newer ones (default: only on a new cluster)")
-	c.Flags().BoolVar(&r.controls, "controls", true, "restore the backup's drains and other overrides")
+	c.Flags().BoolVar(&r.controls, "controls", true, "restore the backup's drains, shares and forced states")
 	c.Flags().BoolVar(&r.force, "force", false, cli.ForceUsage)
 	cli.AddYesFlag(c, &r.yes)
 	cli.AddReasonFlag(c, g)

@@ -49,7 +49,7 @@ result, a missing series and NaN report nothing, so the load becomes unknown and
 The command fails if the first query reports no load. After that it warns and keeps trying.
 It follows redirects only within the origin of --prometheus.
 
-Report each endpoint by itself. A sum over a region hides a server whose exporter is dead.`,
+Report each server by itself. A sum over a region hides a server whose exporter is dead.`,
 		Example: `  meridian load pull --prometheus http://prometheus:9090 --target 'endpoint/{server}' \
     --query 'sum by (server) (rate(haproxy_backend_http_requests_total{proxy="app"}[1m]))'`,
 		Args: cobra.NoArgs,

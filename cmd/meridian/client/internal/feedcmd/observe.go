@@ -38,7 +38,7 @@ A request is left out as a probe if it has Meridian's User-Agent, or if it comes
 and asks for a monitored path other than /. In a TCP log, connections from nodes are skipped
 up to the monitors' rate.
 
-While no node answers or the endpoint does not exist, it keeps the counts for up to an hour.
+While no node answers or the server is in no pool, it keeps the counts for up to an hour.
 It sends nothing while the log is unreadable or its disk is full, so that the server does not
 look idle.
 
@@ -58,7 +58,7 @@ container, whose host name changes, set a name that stays the same.`,
 
 	c.Flags().StringVar(&o.Endpoint, "endpoint", "", "the server that writes the log: its address, hostname or POOL/NAME (required)")
 	c.Flags().StringVar(&o.Service, "service", "", "the service, if the log has requests for only one")
-	c.Flags().StringVar(&o.Source, "source", "", "a name that no other log of the endpoint has (default: the host and file name)")
+	c.Flags().StringVar(&o.Source, "source", "", "a name that no other log of the server has (default: the host and file name)")
 	c.Flags().StringArrayVar(&o.IgnoredPaths, "ignore-path", nil, "leave out requests for this path, such as other health checks (repeatable)")
 	return c
 }

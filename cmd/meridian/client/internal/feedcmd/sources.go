@@ -17,7 +17,7 @@ func sourceCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "source",
 		Short: "Forget retired sidecars, access logs and loads",
 		Long: `The cluster remembers each sidecar, access log and load that has reported. While a log or
-load is silent, a drain of its endpoints is never called safe. List them with meridian get sources.`,
+load is silent, a drain of its servers is never called safe. List them with meridian get sources.`,
 	}
 	c.AddCommand(sourceForgetCommand(g))
 	return c

@@ -46,7 +46,7 @@ func addSettingFlags(f *pflag.FlagSet) {
 
 // bindFlags defines flags that change c, and leaves it as it is.
 func bindFlags(f *pflag.FlagSet, c *sidecar.Config) {
-	f.StringVar(&c.Server, "server", c.Server, "this server's `address`, hostname or endpoint ID; join two addresses with + (default: the machine's)")
+	f.StringVar(&c.Server, "server", c.Server, "this server's `address`, hostname or POOL/NAME; join two addresses with + (default: the machine's)")
 
 	f.StringArrayVar(&c.Logs, "log", c.Logs, "an access log: a `file`, journal:UNIT or - for standard input; SERVICE= before it if it is for one service (repeatable)")
 	f.StringArrayVar(&c.IgnorePaths, "ignore-path", c.IgnorePaths, "leave out requests for this `path`, such as other health checks (repeatable)")

@@ -88,7 +88,7 @@ Exits with 1 if a node does not respond.`,
 		},
 	}
 
-	c.Flags().StringSliceVar(&q.servers, "server", nil, "query these servers (host:port) instead of the cluster's nodes")
+	c.Flags().StringSliceVar(&q.servers, "server", nil, "query these DNS servers (host:port) instead of the cluster's nodes")
 	c.Flags().StringVar(&q.client, "client", "", "client address or prefix to send as EDNS Client Subnet")
 	c.Flags().BoolVar(&q.tcp, "tcp", false, "query over TCP")
 	return c

@@ -71,7 +71,7 @@ replaces the flags you pass. Use another --name for secondaries with another key
 	f.StringSliceVar(&given.Allow, "allow", nil, "more addresses or `networks` that may transfer")
 	f.StringVar(&given.Key, "key", "", "require this TSIG key, from meridian tsig create")
 	f.BoolVar(&given.RequireTLS, "require-tls", false, "refuse transfers without TLS")
-	f.BoolVar(&given.FollowHealth, "follow-health", false, "pass failovers and drains on to the secondaries")
+	f.BoolVar(&given.FollowHealth, "follow-health", false, "pass automatic failovers and drains on to the secondaries")
 	f.StringVar(&given.Catalog, "catalog", "", "list the zones in a catalog zone with this `name`")
 	f.StringVar(&given.Name, "name", "", "name of the settings (default: the first ZONE, or all for '*')")
 	cli.AddReasonFlag(c, g)
@@ -128,7 +128,7 @@ func enableTransfer(cmd *cobra.Command, g *cli.GlobalFlags, given api.ZoneTransf
 		if t.FollowHealth {
 			fmt.Fprintln(out, "The secondaries follow failovers and drains.")
 		} else {
-			fmt.Fprintln(out, "To pass failovers and drains on to the secondaries, add --follow-health.")
+			fmt.Fprintln(out, "To pass automatic failovers and drains on to the secondaries, add --follow-health.")
 		}
 		fmt.Fprintln(out, "Follow it: meridian zone transfer status")
 	})

@@ -13,6 +13,6 @@ import (
 func AddBreakGlassOutage(a *policy.Alarms, outages []*assess.Outage) {
 	if i := slices.IndexFunc(outages, (*assess.Outage).Down); i >= 0 {
 		alarm.BreakGlassOutage.Raise(a, "it has a break-glass drain, and no working server for service %s; "+
-			"lift that drain if its target works", outages[i].Detail.Service)
+			"undrain its target if that works", outages[i].Detail.Service)
 	}
 }

@@ -311,7 +311,7 @@ func (ctl *Controller) RemoveExpired(ctx context.Context) {
 // Warnings describes each local drain and suspension for the cluster status.
 func (ctl *Controller) Warnings() (list []string) {
 	for _, c := range ctl.Controls() {
-		list = append(list, fmt.Sprintf("only this node drains %s (%s, by %s) until %s: %s; lift it through that node's API (meridian undrain %s), or drain it cluster-wide",
+		list = append(list, fmt.Sprintf("only this node drains %s (%s, by %s) until %s: %s; end it through that node's API (meridian undrain %s), or drain it cluster-wide",
 			c.Target, c.ID, c.Actor, time.Unix(0, c.ExpiresAt).UTC().Format(time.RFC3339), c.Reason, c.ID))
 	}
 	for _, s := range ctl.suspensions() {

@@ -23,7 +23,7 @@ type suspension struct {
 
 // warning describes the suspension for the cluster status.
 func (s suspension) warning() string {
-	return fmt.Sprintf("only this node ignores the drain of %s (%s), until it catches up or until %s; lift it cluster-wide (meridian undrain %[2]s), or it will apply again",
+	return fmt.Sprintf("only this node ignores the drain of %s (%s), until it catches up or until %s; end it cluster-wide (meridian undrain %[2]s), or it will apply again",
 		s.Target, s.ID, s.Until.UTC().Format(time.RFC3339))
 }
 
@@ -52,13 +52,13 @@ func (ctl *Controller) Suspend(ctx context.Context, id string) (until time.Time,
 	case ctl.Witness:
 		return until, ctl.witnessError()
 	case !ctl.CanSuspend():
-		return until, apierr.Errorf(apierr.Conflict, "this node is up to date, so lift %s with an operator token (meridian undrain %[1]s)", id)
+		return until, apierr.Errorf(apierr.Conflict, "this node is up to date, so end %s with an operator token (meridian undrain %[1]s)", id)
 	case !ok:
 		return until, apierr.Errorf(apierr.NotFound, "this node knows no drain %q; list them with meridian get drains", id)
 	case drain.Action != policy.Drain:
 		return until, apierr.Errorf(apierr.Invalid, "%s is a %s, and the break-glass token can suspend only drains; lift it with an operator token", id, drain.Action)
 	case eased.Apply(state).Controls.Has(id):
-		return until, apierr.Errorf(apierr.Conflict, "suspending %s could move the database writers of %s; lift it with an operator token", id, drain.Target)
+		return until, apierr.Errorf(apierr.Conflict, "suspending %s could move the database writers of %s; undrain it with an operator token", id, drain.Target)
 	}
 
 	ctl.changeMu.Lock()

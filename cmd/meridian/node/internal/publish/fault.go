@@ -77,7 +77,7 @@ func (f *fault) advice() string {
 		return fmt.Sprintf("%s: take it back with meridian undo %d, or all changes since with meridian rollback %d",
 			blame, e.Revision, f.good.Revision)
 	case f.good.Controls.Len() < f.bad.Controls.Len():
-		return blame + ": take it back with meridian lift"
+		return blame + ": take it back with meridian undrain, or meridian lift for a share or forced state"
 	}
 	return blame + ": reverse that change"
 }
