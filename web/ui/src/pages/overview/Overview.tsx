@@ -13,6 +13,7 @@ import { CopyAs } from '../../shared/CopyAs'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { later } from '../../shared/later'
 import { useRegionLoads } from '../../shared/loads'
+import { LoadsTime } from '../../shared/LoadsTime'
 import { Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { weightedBy } from '../../shared/sources'
@@ -90,7 +91,7 @@ export default function Overview() {
       {running.map((d) => <RunningNow key={d.id} drill={d} />)}
       <div className="overview">
         <div>
-          <Panel title="Traffic by region" note={body && mapNote(body, !!loads, arcs.length > 0)}>
+          <Panel title="Traffic by region" note={body && <>{loads && <>The figures are loads, reported <LoadsTime />. </>}{mapNote(body, !!loads, arcs.length > 0)}</>}>
             {answers.error && !body && <ErrorBox error={answers.error} retry={() => void answers.refetch()} />}
             <WorldMap label="World map. Each country has the colour of the region that serves it. The Regions table lists the shares."
               shade={shade} markers={marks} arcs={arcs} open={open} pick={pick} />
@@ -121,7 +122,7 @@ function CopyStatus() {
 
 function mapNote({ services, leftOut, sources }: Schemas['Answers'], loads: boolean, moving: boolean): string {
   return [
-    loads ? 'The figures are reported loads.' : `Client percentages are ${weightedBy(sources)}.`,
+    !loads && `Client percentages are ${weightedBy(sources)}.`,
     leftOut > 0 && `The map covers ${count(services)} of ${count(services + leftOut)} services.`,
     moving ? 'Curved lines show moves until cached answers expire.' : 'Click a place to see its DNS answer.',
   ].filter(Boolean).join(' ')

@@ -8,6 +8,7 @@ import { groupBy } from '../../api/standing'
 import { countryName } from '../../shared/Effect'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { useRegionLoads } from '../../shared/loads'
+import { LoadsTime } from '../../shared/LoadsTime'
 import { WorldMap } from '../../shared/map'
 import { count } from '../../shared/number'
 import { Panel } from '../../shared/Panel'
@@ -65,10 +66,10 @@ export function Traffic({ name, answers, pools, located }: Props) {
     r.share === undefined ? [] : [{ name: r.region || 'no region', share: r.share, color: color(r.region) }],
   )
   const source = loads
-    ? 'The loads reported for this service’s pools.'
+    ? <>The loads of this service’s pools, reported <LoadsTime />.</>
     : `Answers to ${body.type} queries, ${weightedBy(body.sources)}.`
   return (
-    <Panel title="Traffic by region" note={source + (located ? ' Click a country to see its answer.' : '')}>
+    <Panel title="Traffic by region" note={<>{source}{located && ' Click a country to see its answer.'}</>}>
       <div className={located ? 'live' : 'narrow'}>
         {located && <ServiceMap name={name} pools={pools} body={body} color={color} />}
         <div>
