@@ -42,6 +42,16 @@ const tallNarrow = 20 // where a row is a card
 let collator: Intl.Collator | undefined // made when first needed: it takes milliseconds
 const byText = () => (collator ??= new Intl.Collator(undefined, { numeric: true }))
 
+const widthOf = (c: { width?: string }) => c.width ?? 'minmax(90px, 1fr)'
+
+/** The width of a column where all rows are drawn. What cannot wrap gets the room that it needs, and the rest share what is left. */
+function fittedWidthOf(c: { title: string; width?: string; wrap?: boolean; long?: boolean }): string {
+  const least = /\d+px/.exec(widthOf(c))?.[0]
+  if (!c.title && !c.wrap) return 'max-content' // buttons
+  if (!least || c.long || (c.wrap && c.title)) return widthOf(c)
+  return `minmax(${least}, ${widthOf(c) === least ? 'max-content' : 'auto'})`
+}
+
 /** Rows that match every word of a filter. */
 export function matching<T>(rows: readonly T[], columns: readonly Column<T>[], filter: string): readonly T[] {
   const words = filter.toLowerCase().split(/\s+/).filter(Boolean)
@@ -71,7 +81,7 @@ export function DataTable<T>({ label, rows, columns, id, open, filter, tools, no
   const [box, setBox] = useState<HTMLDivElement | null>(null) // a state, since what is inside it is drawn before it is there
   const long = shown.length > (narrow ? tallNarrow : tall)
   const scrollTo = useRef<(i: number) => void>(undefined) // of a long one
-  const grid = columns.map((c) => c.width ?? 'minmax(90px, 1fr)').join(' ')
+  const grid = long ? columns.map(widthOf).join(' ') : 'subgrid'
   const now = useRef({ shown, open, box }) // rows that are not drawn again go by it too
   now.current = { shown, open, box }
   const field = useRef<HTMLInputElement>(null)
@@ -117,16 +127,16 @@ export function DataTable<T>({ label, rows, columns, id, open, filter, tools, no
       )}
       {shown.length === 0 ? <div className={css.none}>{none}</div> : (
         <div ref={setBox} className={long ? css.box : css.short} style={long ? { height } : undefined} tabIndex={-1}>
-          <div className={css.table} role="table" aria-label={label} aria-rowcount={shown.length + 1}>
+          <div className={css.table} role="table" aria-label={label} aria-rowcount={shown.length + 1} style={long ? undefined : { gridTemplateColumns: columns.map(fittedWidthOf).join(' ') }}>
             <div role="rowgroup" className={css.head} style={{ gridTemplateColumns: grid }}>
               <div role="row" style={{ display: 'contents' }}>
                 {columns.map((c) => (
                   <div key={c.key} role="columnheader" data-align={c.align} aria-sort={sort?.key === c.key ? (sort.desc ? 'descending' : 'ascending') : undefined}>
                     {c.sort ? (
                       <button type="button" className={css.sort} onClick={() => setSort({ key: c.key, desc: sort?.key === c.key ? !sort.desc : false })}>
-                        {c.title}{sort?.key === c.key && (sort.desc ? <IconChevronDown size={12} /> : <IconChevronUp size={12} />)}
+                        <span>{c.title}</span>{sort?.key === c.key && (sort.desc ? <IconChevronDown size={12} /> : <IconChevronUp size={12} />)}
                       </button>
-                    ) : c.title || <span className="visually-hidden">Actions</span>}
+                    ) : c.title ? <span>{c.title}</span> : <span className="visually-hidden">Actions</span>}
                   </div>
                 ))}
               </div>

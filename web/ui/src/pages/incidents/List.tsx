@@ -51,6 +51,7 @@ const columns: Column<Incident>[] = [
     title: 'Began',
     width: '200px',
     align: 'right',
+    long: true,
     sort: (v) => -Date.parse(v.began),
     cell: (v) => <Time at={v.began} full />,
   },
