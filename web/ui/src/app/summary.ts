@@ -6,9 +6,9 @@ export type Summarized = Pick<Schemas['StatusReport'], 'tone' | 'headline' | 'se
 
 const words: Record<State, string> = {
   up: 'All well',
-  degraded: 'Needs attention',
+  degraded: 'Warning',
   down: 'Outage',
-  drained: 'Drain in force',
+  drained: 'Drained',
   unknown: 'Not known',
 }
 

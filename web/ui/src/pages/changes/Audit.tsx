@@ -58,7 +58,7 @@ export default function Audit() {
   const first = page.data?.body.first ?? 0
   const columns = useMemo<Column<Entry>[]>(() => [
     { key: 'seq', title: 'Entry', width: '72px', cell: (e) => <Anchor component="button" size="sm" fw={600} miw={28} ta="left" className="num" onClick={() => setShown(e)}>{e.seq}</Anchor> },
-    { key: 'kind', title: 'Action', long: true, width: 'minmax(250px, 2fr)', cell: (e) => <span title={`${e.kind} ${e.object ?? ''}`}><Action entry={e} />{e.practice && <> <Practice /></>}</span> },
+    { key: 'kind', title: 'Action', wrap: true, width: 'minmax(250px, 2fr)', cell: (e) => <span title={`${e.kind} ${e.object ?? ''}`}><Action entry={e} />{e.practice && <> <Practice /></>}</span> },
     { key: 'state', title: 'Outcome', width: '116px', cell: (e) => e.refused ? <StatusBadge state="down" word="refused" /> : <Text span size="sm">{e.revision ? <>revision <Revision entry={e} first={first} className="num underlined" /></> : 'done'}</Text> },
     { key: 'reason', title: 'Reason', long: true, width: 'minmax(140px, 2fr)', cell: (e) => (e.refused || e.reason) && <span title={e.refused ?? e.reason}>{e.refused ? <Text span size="sm" c="var(--m-down-text)">{e.refused}</Text> : e.reason}</span> },
     { key: 'who', title: 'By', width: 'minmax(90px, .8fr)', cell: (e) => <Actor id={e.actor} name={e.actorName} /> },

@@ -59,16 +59,16 @@ function Matrix({ rows, found, matching, next, servicesOf }: ReturnType<typeof u
   const countIn = (...states: string[]) => count(found.filter((r) => isIn(r, states)).length)
   const whole = !next && !search.after // what is sorted by the browser is on one page
   const columns = useMemo(() => ([
-    { key: 'server', title: 'Server', width: 'minmax(120px, 1.2fr)', wrap: true, sort: (r) => r.server.name, cell: (r) => <div><EndpointLink id={worstOf(r)} addresses={r.details[0]?.addresses ?? r.server.addresses} fw={600} />{r.jobs && <Jobs jobs={r.jobs} />}</div> },
-    { key: 'state', title: 'State', width: '136px', wrap: true, sort: (r) => r.urgency, cell: (r) => <StatusBadge state={toneOf(r)} word={r.word} /> },
-    { key: 'region', title: 'Region', width: 'minmax(116px, 0.8fr)', sort: (r) => r.server.region, cell: (r) => <span className="mono">{r.server.region}</span> },
-    { key: 'services', title: 'Services', wrap: true, width: 'minmax(130px, 1.4fr)', cell: (r) => <Text size="xs">{some(servicesOf(r.server.endpoints)) || 'none'}</Text> },
+    { key: 'server', title: 'Server', width: 'minmax(112px, 1.2fr)', wrap: true, sort: (r) => r.server.name, cell: (r) => <div><EndpointLink id={worstOf(r)} addresses={r.details[0]?.addresses ?? r.server.addresses} fw={600} />{r.jobs && <Jobs jobs={r.jobs} />}</div> },
+    { key: 'state', title: 'State', width: '120px', wrap: true, sort: (r) => r.urgency, cell: (r) => <StatusBadge state={toneOf(r)} word={r.word} /> },
+    { key: 'region', title: 'Region', width: 'minmax(112px, 0.8fr)', sort: (r) => r.server.region, cell: (r) => <span className="mono">{r.server.region}</span> },
+    { key: 'services', title: 'Services', wrap: true, width: 'minmax(140px, 1.2fr)', cell: (r) => <Text size="xs">{some(servicesOf(r.server.endpoints)) || 'none'}</Text> },
     { key: 'why', title: 'Reason', wrap: true, width: 'minmax(100px, 1.5fr)', cell: (r) => r.why && <Text size="xs" c="dimmed">{scopeOf(r, servicesOf)}{r.why}</Text> },
     ...(roles ? [{ key: 'role', title: 'Role', width: 'minmax(120px, 0.8fr)', sort: role, cell: (r) => <Text span size="xs" title={role(r)}>{role(r)}</Text> } satisfies Column<Row>] : []),
     { key: 'since', title: 'Since', width: '124px', sort: (r) => since(r) ?? '', cell: (r) => since(r) && <Time at={since(r)} /> },
     ...names.split('\n').filter(Boolean).map((v): Column<Row> => {
       const cell = (r: Row) => cells(r.details, search.monitor).get(v)
-      return { key: `v ${v}`, title: v, width: 'minmax(88px, 0.9fr)', sort: (r) => cell(r)?.ms ?? -1, cell: (r) => r.details.length > 0 && <View cell={cell(r)} vantage={v} endpoint={r.server.name} /> }
+      return { key: `v ${v}`, title: v, width: 'minmax(84px, 0.9fr)', sort: (r) => cell(r)?.ms ?? -1, cell: (r) => r.details.length > 0 && <View cell={cell(r)} vantage={v} endpoint={r.server.name} /> }
     }),
     { key: 'act', title: '', width: '88px', align: 'right', wrap: true, cell: (r) => <Actions row={r} /> },
   ] satisfies Column<Row>[]).map((c: Column<Row>) => (whole ? c : { ...c, sort: undefined })), [names, whole, roles, servicesOf, search.monitor])

@@ -93,7 +93,7 @@ export function Servers({
       {
         key: 'endpoint',
         title: 'Server',
-        width: 'minmax(150px, 2.2fr)',
+        width: 'minmax(130px, 2.2fr)',
         wrap: true,
         sort: (r) => r.name,
         text: (r) => `${r.e.endpoint} ${r.e.region} ${r.e.addresses?.join(' ') ?? ''}`,
@@ -102,7 +102,7 @@ export function Servers({
       {
         key: 'region',
         title: 'Region',
-        width: 'minmax(136px, 1fr)',
+        width: 'minmax(112px, 1fr)',
         wrap: true,
         sort: (r) => r.e.region,
         cell: (r) => <span className="mono">{r.e.region}</span>,
@@ -133,7 +133,7 @@ export function Servers({
       {
         key: 'latency',
         title: 'Round trip',
-        width: '120px',
+        width: '104px',
         align: 'right',
         cell: (r) => {
           const l = latency(r.e)
@@ -159,7 +159,7 @@ export function Servers({
       {
         key: 'act',
         title: '',
-        width: '240px',
+        width: '268px',
         align: 'right',
         cell: (r) => (
           <Group gap={6} justify="flex-end" wrap="nowrap">
