@@ -23,8 +23,6 @@ const Scope = later(() => import('./DrainScope'))
 const LiftFacts = later(() => import('./LiftFacts'))
 const LiftOptions = later(() => import('./LiftOptions'))
 
-const touches = ['/controls', '/health', '/servers', '/pool-health', '/safety', '/windows', '/answers', '/explain'] as const
-
 /** Takes a part of the world out of answers: shows whom it moves, and is disabled with the reason when a safety rule forbids it. */
 export function DrainAction({ target, narrow, service, button }: { target: string; narrow?: boolean; service?: string; button?: ButtonProps }) {
   const outlook = useQuery(get('/safety')).data?.body.targets.find((t) => t.target === target)
@@ -72,7 +70,7 @@ export function ControlAction({ label, target, narrow, service, button, refused,
     : { path: '/changes' as const, body: { reason, changes: targets.map((t) => ({ putControl: current(t).request })) } }
   const cache = useQueryClient()
   const send = (reason: string, etag?: string) => write('post', callOf(reason).path, { body: callOf(reason).body } as never, { etag })
-  const make = useWrite((reason: string) => writeAsSeen(controlPreview(cache, targets, controls?.etag), ({ etag }) => send(reason, etag)), touches)
+  const make = useWrite((reason: string) => writeAsSeen(controlPreview(cache, targets, controls?.etag), ({ etag }) => send(reason, etag)))
   const { mistakes } = current()
   return (
     <ConfirmAction label={label} title={target ? question(plan.action, name) : label} submit={plan.start === 'now' ? verbs[plan.action] : 'Schedule'} needs="operator" button={button}
@@ -106,7 +104,7 @@ export function LiftAction({ id, what, button }: { id: string; what: string; but
   const lift = useWrite(async (reason: string) => {
     await (seen ? writeAsSeen({ seen, reread, shown }, ({ etag }) => send(reason, etag)) : send(reason))
     for (const other of controls.slice(1)) await send(reason, undefined, other.id)
-  }, touches)
+  })
   const open = () => {
     setPlan({ override: [] })
     lift.reset()

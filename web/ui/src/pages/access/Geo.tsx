@@ -20,7 +20,6 @@ import { FormButton } from './Form'
 
 type Override = Schemas['PlaceOverride']
 const route = getRouteApi('/app/access')
-const touches = ['/places', '/geo', '/explain', '/answers', '/revisions'] as const
 const nameOf = (p: Override) => p.cidr ?? `AS${p.asn}`
 
 /** Where an override puts its clients, for people. */
@@ -105,7 +104,7 @@ function Make() {
   const key = asn ? `AS${asn}` : name.trim()
   const point = lat !== '' && lon !== ''
   const body = { ...(asn ? { asn: Number(asn) } : { cidr: key }), ...(country ? { country: country.toUpperCase() } : {}), ...(city ? { city } : {}), ...(point ? { place: { lat: Number(lat), lon: Number(lon) } } : {}) }
-  const save = useWrite((reason: string) => write('put', '/places/{name}', { params: { path: { name: key } }, body } as never, { etag: '"0"', reason }), touches)
+  const save = useWrite((reason: string) => write('put', '/places/{name}', { params: { path: { name: key } }, body } as never, { etag: '"0"', reason }))
   const missing = !(asn || /\/\d+$/.test(key)) || !(country || point) || (country !== '' && !/^[a-z]{2}$/i.test(country))
   return (
     <FormButton label="New override" title="New override" needs="editor" button={{ variant: 'filled' }} action="Create" missing={missing} save={(reason) => save.mutateAsync(reason)} onOpen={() => setName('')}>
@@ -125,7 +124,7 @@ function Make() {
 
 function Remove({ name, place }: { name: string; place: string }) {
   const [etag, setEtag] = useState<string>()
-  const remove = useWrite((reason: string) => write('delete', '/places/{name}', { params: { path: { name } } } as never, { etag, reason }), touches)
+  const remove = useWrite((reason: string) => write('delete', '/places/{name}', { params: { path: { name } } } as never, { etag, reason }))
   return (
     <ConfirmAction label="Delete" title={`Delete the override for ${name}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/places/${encodeURIComponent(name)}`, reason: why }, cli: `delete ${shell(`place/${name}`)}${because(why)}` })} needs="editor" button={{ size: 'compact-xs' }} run={(reason) => remove.mutateAsync(reason)}
       onOpen={() => void read('/places/{name}', { params: { path: { name } } }).then((r) => setEtag(r.etag), () => undefined)}>

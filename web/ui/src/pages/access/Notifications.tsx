@@ -22,7 +22,6 @@ import { testDelivery } from './testDelivery'
 
 type Status = Schemas['ReceiverStatus']
 type Delivery = Schemas['Delivery']
-const touches = ['/notifications', '/revisions'] as const
 const small = { size: 'compact-xs' } as const
 const how: Record<Delivery['status'], [State, string]> = { delivered: ['up', 'delivered'], retrying: ['degraded', 'retrying'], failed: ['down', 'failed'] }
 
@@ -80,7 +79,7 @@ function Test({ name }: { name: string }) {
 
 function Remove({ name }: { name: string }) {
   const [etag, setEtag] = useState<string>()
-  const remove = useWrite((reason: string) => write('delete', '/notifications/{name}', { params: { path: { name } } } as never, { etag, reason }), touches)
+  const remove = useWrite((reason: string) => write('delete', '/notifications/{name}', { params: { path: { name } } } as never, { etag, reason }))
   return (
     <ConfirmAction label="Delete" title={`Delete the receiver ${name}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/notifications/${name}`, reason: why }, cli: `delete ${shell(`notification/${name}`)}${because(why)}` })} needs="editor" button={small} run={(reason) => remove.mutateAsync(reason)}
       onOpen={() => void read('/notifications/{name}', { params: { path: { name } } }).then((r) => setEtag(r.etag), () => undefined)}>

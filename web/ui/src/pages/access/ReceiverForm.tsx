@@ -88,7 +88,6 @@ export function ReceiverForm({ name }: { name?: string }) {
       await queries.resetQueries({ queryKey: test.queryKey })
       if (sendTest) void queries.prefetchQuery(test)
     },
-    ['/notifications', '/revisions', '/secrets'],
   )
 
   const load = async () => {

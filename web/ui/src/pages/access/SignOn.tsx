@@ -17,14 +17,13 @@ import { useSeen } from '../../shared/useSeen'
 import { FormButton, roles } from './Form'
 
 type OIDC = Schemas['OIDC']
-const touches = ['/access/oidc', '/session'] as const
 const reread = () => read('/access/oidc')
 
 export default function SignOn() {
   const oidc = useQuery({ ...get('/access/oidc'), retry: false })
   const none = oidc.error && problemOf(oidc.error).status === 404
   const [seen, remember] = useSeen(oidc.data)
-  const remove = useWrite((reason: string) => writeAsSeen({ seen: seen!, reread }, ({ etag }) => write('delete', '/access/oidc', {} as never, { etag, reason })), touches)
+  const remove = useWrite((reason: string) => writeAsSeen({ seen: seen!, reread }, ({ etag }) => write('delete', '/access/oidc', {} as never, { etag, reason })))
   if (none) { // what was there before it was ended is still in the query
     return (
       <EmptyState title="No single sign-on" command="meridian oidc set -f oidc.yaml" action={<Edit />}>
@@ -68,7 +67,7 @@ function Edit({ of, etag }: { of?: OIDC; etag?: string }) {
   const row = (i: number, p: Partial<OIDC['roles'][number]>) => set({ roles: v.roles.map((r, j) => (i === j ? { ...r, ...p } : r)) })
   const send = (reason: string, base?: string) => write('put', '/access/oidc', { body: v } as never, { etag: base, reason })
   const [seen, remember] = useSeen(of && { body: of, etag })
-  const save = useWrite((reason: string) => (seen ? writeAsSeen({ seen, reread }, (base) => send(reason, base.etag)) : send(reason)), touches)
+  const save = useWrite((reason: string) => (seen ? writeAsSeen({ seen, reread }, (base) => send(reason, base.etag)) : send(reason)))
   const missing = !v.issuer || !v.clientID || !v.redirectURL || v.roles.length === 0 || v.roles.some((r) => !(r.group ?? r.email))
   return (
     <FormButton label={of ? 'Edit' : 'Set up'} title="Log in with OpenID Connect" button={of ? undefined : { variant: 'filled' }} missing={missing} save={(reason) => save.mutateAsync(reason)} onOpen={() => { setV(of ?? empty()); remember() }}>

@@ -51,7 +51,7 @@ function Make() {
   const make = useWrite(async (reason: string) => {
     const got = await write('post', '/tokens', { body: { name, role, ...(scopes.length ? { scopes } : {}), ...(life ? { expiresIn: life } : {}) } } as never, { reason })
     setMade(got.body as Schemas['TokenMade'])
-  }, ['/tokens'])
+  })
   return (
     <>
       <FormButton label="New token" title="New token" button={{ variant: 'filled' }} action="Create" missing={!name.trim()} save={(reason) => make.mutateAsync(reason)} onOpen={() => setName('')}>
@@ -80,7 +80,7 @@ function Make() {
 }
 
 function Revoke({ token, last }: { token: Token; last: boolean }) {
-  const revoke = useWrite((reason: string) => write('delete', '/tokens/{id}', { params: { path: { id: token.id } } } as never, { reason }), ['/tokens'])
+  const revoke = useWrite((reason: string) => write('delete', '/tokens/{id}', { params: { path: { id: token.id } } } as never, { reason }))
   return (
     <ConfirmAction label="Revoke" title={`Revoke the token ${token.name}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/tokens/${token.id}`, reason: why }, cli: `token revoke ${token.id}${because(why)}` })} needs="admin" button={{ size: 'compact-xs' }} reason="optional" run={(reason) => revoke.mutateAsync(reason)}
       refused={token.expired ? 'This token has already expired.' : last ? 'This is the last admin token that never expires. Create another one first.' : undefined}>

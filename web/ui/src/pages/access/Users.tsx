@@ -17,7 +17,6 @@ import { FormButton, RoleFields } from './Form'
 type User = Schemas['User']
 const route = getRouteApi('/app/access')
 const small = { size: 'compact-xs' } as const
-const touches = ['/users', '/session'] as const
 
 export default function Users() {
   const { q } = route.useSearch()
@@ -47,7 +46,7 @@ function Make() {
   const [password, setPassword] = useState('')
   const [role, setRole] = useState<string>('viewer')
   const [scopes, setScopes] = useState<string[]>([])
-  const make = useWrite((reason: string) => write('post', '/users', { body: { name, role, password, ...(scopes.length ? { scopes } : {}) } } as never, { reason }), touches)
+  const make = useWrite((reason: string) => write('post', '/users', { body: { name, role, password, ...(scopes.length ? { scopes } : {}) } } as never, { reason }))
   return (
     <FormButton label="New user" title="New user" button={{ variant: 'filled' }} action="Create" missing={!name.trim() || password.length < 12} save={(reason) => make.mutateAsync(reason)} onOpen={() => { setName(''); setPassword('') }}>
       <TextInput label="Name" description="Letters, digits, dots, dashes and underscores" value={name} onChange={(e) => setName(e.currentTarget.value)} required spellCheck={false} autoComplete="off" data-autofocus />
@@ -61,7 +60,7 @@ function Change({ user }: { user: User }) {
   const [role, setRole] = useState<string>(user.role)
   const [scopes, setScopes] = useState<string[]>(user.scopes ?? [])
   const [disabled, setDisabled] = useState(user.disabled)
-  const save = useWrite((reason: string) => write('patch', '/users/{name}', { params: { path: { name: user.name } }, body: { role, ...(scopes.length ? { scopes } : {}), disabled } } as never, { reason }), touches)
+  const save = useWrite((reason: string) => write('patch', '/users/{name}', { params: { path: { name: user.name } }, body: { role, ...(scopes.length ? { scopes } : {}), disabled } } as never, { reason }))
   return (
     <FormButton label="Edit" title={<>Edit <span className="mono">{user.name}</span></>} button={small} save={(reason) => save.mutateAsync(reason)} onOpen={() => { setRole(user.role); setScopes(user.scopes ?? []); setDisabled(user.disabled) }}>
       <RoleFields {...{ role, setRole, scopes, setScopes }} />
@@ -72,7 +71,7 @@ function Change({ user }: { user: User }) {
 
 function Password({ user }: { user: User }) {
   const [password, setPassword] = useState('')
-  const save = useWrite((reason: string) => write('patch', '/users/{name}', { params: { path: { name: user.name } }, body: { password } } as never, { reason }), touches)
+  const save = useWrite((reason: string) => write('patch', '/users/{name}', { params: { path: { name: user.name } }, body: { password } } as never, { reason }))
   return (
     <FormButton label="Password" title={<>Set a new password for <span className="mono">{user.name}</span></>} button={small} missing={password.length < 12} save={(reason) => save.mutateAsync(reason)} onOpen={() => setPassword('')}>
       <Stack gap="xs">
@@ -84,7 +83,7 @@ function Password({ user }: { user: User }) {
 }
 
 function Remove({ user }: { user: User }) {
-  const remove = useWrite((reason: string) => write('delete', '/users/{name}', { params: { path: { name: user.name } } } as never, { reason }), touches)
+  const remove = useWrite((reason: string) => write('delete', '/users/{name}', { params: { path: { name: user.name } } } as never, { reason }))
   return (
     <ConfirmAction label="Remove" title={`Remove the user ${user.name}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/users/${encodeURIComponent(user.name)}`, reason: why }, cli: `user remove ${shell(user.name)}${because(why)}` })} needs="admin" button={small} reason="optional" run={(reason) => remove.mutateAsync(reason)}>
       <Text size="sm">{user.name} ({user.role}) will no longer be able to log in. {user.sessions === 0 ? 'No sessions are open' : `${user.sessions} open session${user.sessions === 1 ? ' ends' : 's end'} on every node`}. Their actions stay in the audit log.</Text>

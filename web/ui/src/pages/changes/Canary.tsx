@@ -15,14 +15,13 @@ import { useSeen } from '../../shared/useSeen'
 import css from './Changes.module.css'
 import type { Draft } from './words'
 
-const touches = ['/drafts', '/revisions', '/config'] as const
 const times = [['1m', '1 minute'], ['10m', '10 minutes'], ['1h', '1 hour'], ['6h', '6 hours'], ['24h', '1 day']] as const
 
 /** A canary: where it is, how long still, and how the conditions stand that would end it. */
 export function CanaryNow({ draft, conditions }: { draft: Draft; conditions: Schemas['ConditionState'][] }) {
   const now = useNow()
   const c = draft.canary!
-  const end = useWrite((reason: string) => write('delete', '/drafts/{id}/canary', { params: { path: { id: draft.id } } }, { reason }), touches)
+  const end = useWrite((reason: string) => write('delete', '/drafts/{id}/canary', { params: { path: { id: draft.id } } }, { reason }))
   const from = new Date(c.startedAt).getTime(), to = new Date(c.endsAt).getTime()
   const running = c.state === 'running' && draft.state === 'open'
   const share = Math.min(Math.max((now - from) / Math.max(to - from, 1), 0), 1)
@@ -58,7 +57,7 @@ export function StartCanary({ draft, etag, fits, problem, effects }: { draft: Dr
   const start = useWrite(async (reason: string) => {
     if (nodes.length === 0) throw new Error('Choose at least one node.')
     return write('post', '/drafts/{id}/canary', { params: { path: { id: draft.id } }, body: { nodes, for: time, hold: hold || undefined, abortWhen: when.length ? when : undefined } }, { etag: seen, reason })
-  }, touches)
+  })
   const refused = draft.canary?.state === 'running' ? 'A canary is already running.' : members.length === 1 ? 'A canary tries the draft on only some nodes, so it needs a cluster of at least two nodes.' : !fits ? problem ?? 'This draft conflicts with the current configuration.' : undefined
   return (
     <ConfirmAction label="Canary" title={`Try ${draft.id}, ${draft.title}, on some nodes?`} does={(why) => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/canary`, body: { nodes, for: time, hold: hold || undefined, abortWhen: when.length ? when : undefined }, reason: why }, cli: `draft canary ${draft.id}${nodes.map((n) => ` --node ${shell(n)}`).join('')} --for ${shell(time)}${hold ? ' --hold' : ''}${when.map((w) => ` --abort-when ${shell(w)}`).join('')}` })} needs="editor" reason="optional" danger={false} refused={refused} onOpen={remember} run={(r) => start.mutateAsync(r)}>

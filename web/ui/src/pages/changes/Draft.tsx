@@ -24,7 +24,6 @@ import { Diff } from './Diff'
 import { draftHealth, standingOf, verdicts } from './words'
 
 const route = getRouteApi('/app/changes/drafts/$id')
-export const touches = ['/drafts', '/config', '/services', '/pools', '/revisions', '/audit', '/zones', '/answers'] as const
 
 export default function DraftPage() {
   const { id } = route.useParams()
@@ -140,7 +139,7 @@ function Review({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }
   const review = useWrite(async () => {
     if (verdict === 'reject' && !comment.trim()) throw new Error('Add a comment so the author knows what to fix.')
     return write('post', '/drafts/{id}/reviews', { params: { path: { id: draft.id } }, body: { verdict, comment: comment.trim() || undefined } }, { etag: seen })
-  }, touches)
+  })
   const own = me !== undefined && me === draft.author
   return (
     <ConfirmAction label="Review" title={`Review ${draft.id}, ${draft.title}`} does={() => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/reviews`, body: { verdict, comment: comment.trim() || undefined } }, cli: `draft ${verdict} ${draft.id}${comment.trim() ? ` --comment ${shell(comment.trim())}` : ''}` })} needs="editor" reason="none" danger={false} button={{ variant: 'default' }}
@@ -155,7 +154,7 @@ function Review({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }
 function Publish({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }) {
   const { draft, fits, problem, changes } = got.body
   const [seen, remember] = useSeen(etag)
-  const publish = useWrite((reason: string) => write('post', '/drafts/{id}/publish', { params: { path: { id: draft.id } } }, { etag: seen, reason }), touches)
+  const publish = useWrite((reason: string) => write('post', '/drafts/{id}/publish', { params: { path: { id: draft.id } } }, { etag: seen, reason }))
   const rejected = verdicts(draft).find((r) => !r.approve)
   return (
     <ConfirmAction label="Publish" title={`Publish ${draft.id}, ${draft.title}?`} does={(why) => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/publish`, reason: why }, cli: `draft publish ${draft.id}${because(why)}` })} needs="editor" reason="optional" danger={false} button={{ variant: 'filled' }}
@@ -167,7 +166,7 @@ function Publish({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string 
 }
 
 function Withdraw({ id, title, canary }: { id: string; title: string; canary?: boolean }) {
-  const withdraw = useWrite((reason: string) => write('delete', '/drafts/{id}', { params: { path: { id } } }, { reason }), touches)
+  const withdraw = useWrite((reason: string) => write('delete', '/drafts/{id}', { params: { path: { id } } }, { reason }))
   return (
     <ConfirmAction label="Withdraw" title={`Withdraw ${id}, ${title}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/drafts/${id}`, reason: why }, cli: `draft withdraw ${id}` })} needs="editor" reason="optional" run={(r) => withdraw.mutateAsync(r)}>
       <Text size="sm">The draft stays in the list but can no longer be published.{canary ? ' The nodes that are trying it as a canary return to the published configuration.' : ' No clients move.'}</Text>

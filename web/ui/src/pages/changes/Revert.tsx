@@ -13,7 +13,6 @@ import { Effects } from '../../shared/Effect'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { LostProtection } from '../../shared/LostProtection'
 import { Diff } from './Diff'
-import { touches } from './Draft'
 
 type Result = Schemas['ConfigResult']
 
@@ -38,7 +37,7 @@ function useRevert(action: 'undo' | 'rollback', revision: number, current?: numb
       write('post', url, { params: { path, query: force ? { force } : {} } }, { etag, reason }),
     )
     await navigate({ to: '/changes/history/$revision', params: { revision: String((done.body as Result).revision) } })
-  }, touches)
+  })
   const preview = plan.error ? undefined : (plan.data?.body as Result | undefined)
   const does = (reason: string): Copyable => ({
     curl: { method: 'POST', path: `/revisions/${revision}/${action}${force ? '?force=true' : ''}`, reason },
@@ -104,7 +103,7 @@ export function Undo({ revision, current }: { revision: Schemas['Revision']; cur
   const propose = useWrite(async (reason: string) => {
     const { body } = await write('post', '/drafts', { body: draft }, { reason })
     await navigate({ to: '/changes/drafts/$id', params: { id: body.id } })
-  }, touches)
+  })
   const common = {
     title: `Undo revision ${n}?`,
     needs: 'editor',

@@ -62,7 +62,7 @@ export function NodeDetail({ c, name, stats }: { c: Cluster; name: string; stats
 }
 
 function Remove({ c, m }: { c: Cluster; m: Member }) {
-  const remove = useWrite((reason: string) => write('delete', '/cluster/members/{node}', { params: { path: { node: m.id } } }, { reason }), ['/cluster', '/health'])
+  const remove = useWrite((reason: string) => write('delete', '/cluster/members/{node}', { params: { path: { node: m.id } } }, { reason }))
   const votes = quorum(c)
   const refused = m.node === c.node ? 'You are connected to this node. To remove it, open another node’s web UI.' : !m.agent && parseDuration(m.lastHeard) < 10_000 ? 'This node was running within the last 10 seconds. Stop the node before you remove it.' : undefined
   const after = votes.voters - (m.voter ? 1 : 0)

@@ -20,7 +20,6 @@ export function StepDown({ cluster, member }: { cluster: Cluster; member: Member
   const query: Record<string, string> = leads ? { from: member.node } : { to: member.node }
   const move = useWrite(
     (reason: string) => write('post', '/cluster/step-down', { params: { query } }, { reason }),
-    ['/cluster'],
   )
   if (!member.voter) return null
 

@@ -107,7 +107,7 @@ function Shown({ got }: { got: Got<Plan> }) {
 function Start({ plan, refused, assume }: { plan: Plan; refused?: string; assume: string[] }) {
   const navigate = useNavigate()
   const [practice, setPractice] = useState(false)
-  const start = useWrite((reason: string) => write('post', '/drills', { body: { plan: plan.name, practice: practice || undefined } }, { reason }), ['/drills'])
+  const start = useWrite((reason: string) => write('post', '/drills', { body: { plan: plan.name, practice: practice || undefined } }, { reason }))
   return (
     <ConfirmAction label="Start drill" title={`Start a drill of ${plan.title || plan.name}?`} does={(why) => ({ curl: { method: 'POST', path: '/drills', body: { plan: plan.name, practice: practice || undefined }, reason: why }, cli: `drill start ${shell(plan.name)}${practice ? ' --practice' : ''}${because(why)}` })} needs="operator" refused={refused} danger={!practice && !plan.practice} button={{ variant: 'filled' }}
       run={async (reason) => { const made = await start.mutateAsync(reason); void navigate({ to: '/drills/$id', params: { id: (made.body as { id: string }).id } }) }}>
@@ -120,7 +120,7 @@ function Start({ plan, refused, assume }: { plan: Plan; refused?: string; assume
 
 function Remove({ got }: { got: Got<Plan> }) {
   const navigate = useNavigate()
-  const remove = useWrite((reason: string) => write('delete', '/drill-plans/{name}', { params: { path: { name: got.body.name } } }, { etag: got.etag, reason }), ['/drill-plans', '/config', '/revisions'])
+  const remove = useWrite((reason: string) => write('delete', '/drill-plans/{name}', { params: { path: { name: got.body.name } } }, { etag: got.etag, reason }))
   return (
     <ConfirmAction label="Delete" title={`Delete the plan ${got.body.name}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/drill-plans/${got.body.name}`, reason: why }, cli: `delete ${shell(`drill-plan/${got.body.name}`)}${because(why)}` })} needs="editor" run={async (reason) => { await remove.mutateAsync(reason); void navigate({ to: '/drills' }) }}>
       <Stack gap={4}><Text size="sm">{got.body.schedule && `The drill will no longer run on its schedule (${scheduleText(got.body.schedule.cron)}). `}If this drill is running now, that run continues. Past reports are kept. No clients move.</Text></Stack>

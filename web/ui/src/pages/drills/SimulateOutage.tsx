@@ -28,7 +28,7 @@ export function SimulateOutage({ target, button }: { target: string; button?: Bu
   // Only the open dialog fetches the preflight.
   const preflight = useQuery({ ...preflightOf(target, checkedRto), enabled: false })
   const body = { outage: [target], rto: rto || undefined, hold: hold || undefined }
-  const start = useWrite((reason: string) => write('post', '/drills', { body }, { reason }), ['/drills'])
+  const start = useWrite((reason: string) => write('post', '/drills', { body }, { reason }))
   const flags = (rto && ` --rto ${shell(rto)}`) + (hold && ` --hold ${shell(hold)}`)
 
   return (

@@ -7,7 +7,6 @@ import { ConfirmAction } from '../../shared/ConfirmAction'
 import { useForm } from './fields/context'
 import { reviewRule } from './model/changes'
 import { type Kind, idOf, nounOf } from './model/objects'
-import { configPaths } from './paths'
 
 const consequences: Record<string, string> = {
   safetyRule: 'Once you delete this rule, it no longer blocks risky changes. No clients move.',
@@ -44,7 +43,7 @@ export function DeleteObject({
       )
     done()
     await navigate({ href: draft ? `/changes/drafts/${draft.body.id}` : next })
-  }, configPaths)
+  })
   return (
     <ConfirmAction label="Delete" title={`${title}?`} needs="editor" reason="optional" run={remove.mutateAsync}>
       <Text size="sm">

@@ -45,7 +45,7 @@ export default function Endpoint() {
   const whole = useServerState(servers.of(target))
   const owner = useOwnedEndpoints().get(target)?.owner
   const used = useServicesOf()([target])
-  const resume = useWrite((reason: string) => write('post', '/health/{endpoint}/resume', { params: { path: { endpoint: id } }, body: { reason } } as never, { reason }), ['/health', '/revisions'])
+  const resume = useWrite((reason: string) => write('post', '/health/{endpoint}/resume', { params: { path: { endpoint: id } }, body: { reason } } as never, { reason }))
   const e = health.data?.body
   if (health.error && problemOf(health.error).status === 404) return <Page title={title}><ErrorBox error={health.error} /></Page>
   if (!e) return <Page title={title}><Loaded of={health} lines={8}>{() => null}</Loaded></Page>

@@ -21,7 +21,7 @@ export function Probe({ id, monitors, vantages }: { id: string; monitors: string
   const [vantage, setVantage] = useState<string | null>(null)
   const [monitor, setMonitor] = useState(monitors[0] ?? '')
   const body = { ...(vantage ? { vantage } : {}), ...(monitors.length > 1 ? { monitor } : {}) }
-  const probe = useWrite(() => write('post', '/health/{endpoint}/probe', { params: { path: { endpoint: id } }, body } as never), [])
+  const probe = useWrite(() => write('post', '/health/{endpoint}/probe', { params: { path: { endpoint: id } }, body } as never))
   const result = probe.data?.body as Schemas['ProbeResult'] | undefined
   return (
     <Panel title="Probe now" note="runs the health check once, without changing whether the server counts as up or down"

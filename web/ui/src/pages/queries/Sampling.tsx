@@ -16,7 +16,7 @@ export function Sampling({ sample }: { sample: Sample }) {
   const why = useWhyNot('admin')
   const [rate, setRate] = useState('1/100')
   const [time, setTime] = useState('10m')
-  const put = useWrite((body: { sample: string; for?: string }) => write('put', '/queries', { body }), ['/queries'])
+  const put = useWrite((body: { sample: string; for?: string }) => write('put', '/queries', { body }))
   const on = sample.every > 0
   const say = (body: { sample: string; for?: string }) => { if (!why) put.mutate(body) }
   const missing = put.data?.body.missing ?? []

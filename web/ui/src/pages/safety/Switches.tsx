@@ -69,7 +69,6 @@ function Turn({ name, on }: { name: string; on: boolean }) {
   const word = on ? 'on' : 'off'
   const turn = useWrite(
     (reason: string) => write('put', '/switches/{name}', { params: { path: { name } }, body: { on, reason } }),
-    ['/switches', '/safety'],
   )
   return (
     <ConfirmAction

@@ -98,7 +98,7 @@ function Form({ subject, now, close }: { subject: Subject; now: Got<unknown>; cl
     queryKey: ['weights', subject.title, 'plan', asked.join()], enabled: changed && asked.join() === weights.join(), retry: false, gcTime: 60_000,
     queryFn: () => write('put', '/config', { params: { query: { dryRun: true, merge: true } }, body: subject.document(next) }),
   })
-  const save = useWrite((r: string) => subject.save(subject.change(now.body as never, weights), now.etag, r), ['/services', '/pools', '/config', '/answers', '/explain', '/revisions'])
+  const save = useWrite((r: string) => subject.save(subject.change(now.body as never, weights), now.etag, r))
   const top = Math.max(100, ...weights.map((w) => w))
   const set = (i: number, w: number) => setWeights(weights.map((old, k) => (k === i ? w : old)))
   const body = plan.data?.body as Schemas['ConfigResult'] | undefined

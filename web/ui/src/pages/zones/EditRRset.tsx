@@ -35,7 +35,7 @@ export function EditRRset({ zone, of, etag, close, saved }: { zone: string; of?:
   const added = addition(zone, { name: owner, type, ...body })
   const save = useWrite(async (): Promise<Written> => of
     ? (await write('put', '/zones/{zone}/rrsets/{name}/{type}', { params: { path }, body } as never, { etag, reason: why, override })).body
-    : (await write('post', '/changes', { body: added }, { reason: why })).body, ['/zones', '/revisions'])
+    : (await write('post', '/changes', { body: added }, { reason: why })).body)
   const bad = text.trim() !== '' && wrong.length > 0
   return (
     <Modal opened onClose={close} title={of ? <>Edit <span className="mono">{of.name} {of.type}</span></> : 'New records'} size="lg" centered closeButtonProps={{ 'aria-label': 'Close' }}>

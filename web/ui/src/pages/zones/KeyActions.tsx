@@ -25,7 +25,6 @@ import { type KeySecret, keyFormats } from './keyFormats'
 
 type Key = Schemas['TSIGKey']
 
-const touched = ['/tsig-keys', '/audit']
 const small = { size: 'compact-xs' } as const
 const literal = { spellCheck: false, autoComplete: 'off', autoCapitalize: 'none' }
 const algorithms = ['hmac-sha256', 'hmac-sha384', 'hmac-sha512', 'hmac-sha224', 'hmac-sha1', 'hmac-md5']
@@ -159,7 +158,7 @@ export function NewKey({ button, done }: { button?: ButtonProps; done?: (name: s
     )
     setMade(secretOf(body))
     done?.(body.name)
-  }, touched)
+  })
   return (
     <>
       <FormButton
@@ -206,7 +205,6 @@ export function EditKey({ of }: { of: Key }) {
   const [updates, setUpdates] = useState(noUpdates)
   const save = useWrite(
     (reason: string) => write('patch', '/tsig-keys/{name}', { ...pathOf(of), body: bodyOf(updates) }, { reason }),
-    touched,
   )
   return (
     <FormButton
@@ -239,7 +237,7 @@ export function RollKey({ of, show }: { of: Key; show: (made?: KeySecret) => voi
         ).body,
       ),
     )
-  }, touched)
+  })
   return (
     <ConfirmAction
       label="Roll"
@@ -263,7 +261,6 @@ export function RollKey({ of, show }: { of: Key; show: (made?: KeySecret) => voi
 export function RetireKey({ of }: { of: Key }) {
   const retire = useWrite(
     (reason: string) => write('post', '/tsig-keys/{name}/retire', pathOf(of), { reason }),
-    touched,
   )
   return (
     <ConfirmAction
@@ -286,7 +283,7 @@ export function RetireKey({ of }: { of: Key }) {
 }
 
 export function DeleteKey({ of }: { of: Key }) {
-  const remove = useWrite((reason: string) => write('delete', '/tsig-keys/{name}', pathOf(of), { reason }), touched)
+  const remove = useWrite((reason: string) => write('delete', '/tsig-keys/{name}', pathOf(of), { reason }))
   return (
     <ConfirmAction
       label="Delete"

@@ -32,7 +32,7 @@ export function PutZone({ zone, etag, records, done }: { zone?: string; etag?: s
   const [seen, remember] = useSeen(etag)
   const put = useWrite((): Promise<{ body: Written }> => how === 'new'
     ? createZone(apex, server, mail, why, override)
-    : putZone(apex, file?.text ?? text, zone ? seen : '"0"', why, override), ['/zones', '/revisions'])
+    : putZone(apex, file?.text ?? text, zone ? seen : '"0"', why, override))
   const missing = !apex || (how === 'file' && !(file?.text ?? text).trim())
   const label = zone ? 'Import' : 'New zone'
   const take = async (f: File | null) => { if (f) setFile({ name: f.name, text: await textOf(f) }) }

@@ -13,7 +13,6 @@ interface Props {
   size?: 'compact-xs' | 'compact-sm'
 }
 
-const touched = ['/secondary-zones', '/secondary-status', '/zones', '/config', '/revisions', '/tsig-keys']
 const pathOf = ({ name }: Status) => ({ params: { path: { name } } })
 
 /** What can be done with a secondary zone. A member of a catalog follows the catalog, so it can only be refreshed. */
@@ -37,7 +36,6 @@ function Refresh({ status: { name }, size }: Props) {
   const [full, setFull] = useState<true>()
   const refresh = useWrite(
     () => write('post', '/secondary-zones/{name}/refresh', { params: { path: { name }, query: { full } } }),
-    touched,
   )
   return (
     <ConfirmAction
@@ -64,7 +62,6 @@ function Refresh({ status: { name }, size }: Props) {
 function Promote({ status, size }: Props) {
   const promote = useWrite(
     (reason: string) => write('delete', '/secondary-zones/{name}', pathOf(status), { reason }),
-    touched,
   )
   return (
     <ConfirmAction
@@ -88,7 +85,6 @@ function Promote({ status, size }: Props) {
 function Remove({ status, size }: Props) {
   const remove = useWrite(
     (reason: string) => write('post', '/secondary-zones/{name}/remove', pathOf(status), { reason }),
-    touched,
   )
   return (
     <ConfirmAction
@@ -123,7 +119,6 @@ export function Held({ status }: Props) {
         { params: { path: { name }, query: { serial, keep } } },
         { reason },
       ),
-    touched,
   )
   const admit = useWrite(
     ({ member, reason }: { member: string; reason: string }) =>
@@ -133,7 +128,6 @@ export function Held({ status }: Props) {
         { params: { path: { name, member } } },
         { reason },
       ),
-    touched,
   )
   if (!hold && awaiting.length === 0) return null
   const dropped = held.slice(0, listed).join(', ') + (held.length > listed ? ` and ${held.length - listed} more` : '')

@@ -12,8 +12,6 @@ interface Props {
   etag?: string
 }
 
-const touched = ['/zones', '/revisions']
-
 function Choice<T extends string>({
   label,
   hint,
@@ -47,7 +45,6 @@ export function Sign({ status, etag }: Props) {
   const body = { ...status.policy, ...chosen, name: zone } as Schemas['SigningPolicy']
   const sign = useWrite(
     (reason: string) => write('put', '/zones/{zone}/dnssec', { params: { path: { zone } }, body }, { etag, reason }),
-    touched,
   )
   const flags = Object.entries(chosen)
     .map(([flag, value]) => ` --${flag} ${value as string}`)
@@ -106,7 +103,6 @@ export function Roll({ status, etag }: Props) {
   const roll = useWrite(
     (reason: string) =>
       write('post', '/zones/{zone}/dnssec/rollovers', { params: { path: { zone } }, body }, { etag, reason }),
-    touched,
   )
   return (
     <ConfirmAction
@@ -147,7 +143,6 @@ export function OverrideWait({ status: { zone, waiting }, etag }: Props) {
   const override = useWrite(
     (reason: string) =>
       write('post', '/zones/{zone}/dnssec/override', { params: { path: { zone } } }, { etag, reason }),
-    touched,
   )
   return (
     <ConfirmAction
@@ -178,7 +173,6 @@ export function OverrideWait({ status: { zone, waiting }, etag }: Props) {
 export function Unsign({ status: { zone }, etag }: Props) {
   const unsign = useWrite(
     (reason: string) => write('delete', '/zones/{zone}/dnssec', { params: { path: { zone } } }, { etag, reason }),
-    touched,
   )
   return (
     <ConfirmAction

@@ -43,7 +43,7 @@ export default function Zone() {
   const save = useMutation({ mutationFn: () => saveZone(zone) })
   const etag = records.data?.etag
   const steered = useMemo(() => (services ?? []).flatMap((s) => s.names ?? [serviceName(s)]).filter((n) => n.toLowerCase() === zone.toLowerCase() || n.toLowerCase().endsWith(`.${zone.toLowerCase()}`)), [services, zone])
-  const remove = useWrite((reason: string) => write('delete', '/zones/{zone}', { params: { path: { zone } } } as never, { etag, reason }), ['/zones', '/revisions'])
+  const remove = useWrite((reason: string) => write('delete', '/zones/{zone}', { params: { path: { zone } } } as never, { etag, reason }))
   const writtenSoa = records.data?.items.find((r) => r.type === 'SOA')?.records[0]
   const servedSoa = writtenSoa && summary?.serial !== undefined ? withSerial(writtenSoa, summary.serial) : undefined
   const go = (b: Browse, replace = false) => void navigate({ search: b, replace })
@@ -134,7 +134,7 @@ function Filters({ zone, search, go }: { zone: string; search: Browse; go: (b: B
 }
 
 function Remove({ zone, of, etag, saved }: { zone: string; of: RRset; etag?: string; saved: (result: Written) => void }) {
-  const remove = useWrite((reason: string) => write('delete', '/zones/{zone}/rrsets/{name}/{type}', { params: { path: { zone, name: of.name, type: of.type } } } as never, { etag, reason }), ['/zones', '/revisions'])
+  const remove = useWrite((reason: string) => write('delete', '/zones/{zone}/rrsets/{name}/{type}', { params: { path: { zone, name: of.name, type: of.type } } } as never, { etag, reason }))
   return (
     <ConfirmAction label="Delete" title={`Delete ${of.name} ${of.type}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/zones/${zone}/rrsets/${encodeURIComponent(of.name)}/${of.type}`, reason: why }, cli: `zone unset ${shell(zone)} ${shell(of.name)} ${of.type}${because(why)}` })} needs="editor" reason="optional" button={{ size: 'compact-xs' }} run={async (reason) => saved((await remove.mutateAsync(reason)).body)}>
       <Text size="sm">These records will be deleted. Resolvers may cache them for another {of.ttl} s.</Text>

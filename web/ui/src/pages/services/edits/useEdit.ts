@@ -8,7 +8,6 @@ import { problemOf } from '../../../api/problem'
 import { useWrite } from '../../../api/queries'
 import { writeAsSeen } from '../../../api/seen'
 import { forField } from '../../edit/model/changes'
-import { configPaths } from '../../edit/paths'
 import { tryChecks } from '../../edit/trial'
 
 /** An edit for the node to build. With `keepPools`, a deletion takes only the service. */
@@ -98,7 +97,6 @@ export function useEdit(outline: Outline | undefined, done: () => void) {
       done()
       return undefined
     },
-    configPaths,
   )
 
   const query = useQuery({
