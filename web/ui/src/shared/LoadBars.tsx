@@ -1,6 +1,9 @@
 import { Group, Stack, Text } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
 
 import type { Schemas } from '../api/client'
+import { get } from '../api/queries'
+import { standing } from '../api/standing'
 import css from './LoadBars.module.css'
 import { WithServers } from './Named'
 import { loadText } from './number'
@@ -30,6 +33,14 @@ export function ResultBadge({ result }: { result: string }) {
   return <StatusBadge state={states[result] ?? 'unknown'} word={result} />
 }
 
+/** Shows the result of a drained region or pool, which must not hide that its servers are down. */
+function DrainedBadge({ target }: { target: string }) {
+  const groups = useQuery(get('/pool-health')).data?.body.items ?? []
+  const own = groups.filter((g) => target === `region/${g.region}` || target === `pool/${g.pool}`)
+  const { label } = standing(own, target.startsWith('region/') ? 'regionState' : 'poolState')
+  return <StatusBadge state={label?.tone ?? 'drained'} word={label?.text} />
+}
+
 function LoadBar({ load, brief }: { load: Schemas['ForecastLoad']; brief?: boolean }) {
   const scale = Math.max(load.limit ?? 0, load.atLeast, load.now ?? 0) * 1.05 || 1
   const width = (value: number) => `${(100 * value) / scale}%`
@@ -51,6 +62,8 @@ function LoadBar({ load, brief }: { load: Schemas['ForecastLoad']; brief?: boole
             <Text size="sm" c="dimmed">
               {unused ? 'takes no load' : 'capacity not checked'}
             </Text>
+          ) : load.result === 'drained' ? (
+            <DrainedBadge target={load.target} />
           ) : (
             <ResultBadge result={load.result} />
           )}
