@@ -49,7 +49,7 @@ function fittedWidthOf(c: { title: string; width?: string; wrap?: boolean; long?
   const least = /\d+px/.exec(widthOf(c))?.[0]
   if (!c.title && !c.wrap) return 'max-content' // buttons
   if (!least || c.long || (c.wrap && c.title)) return widthOf(c)
-  return `minmax(${least}, ${widthOf(c) === least ? 'max-content' : 'auto'})`
+  return widthOf(c) === least ? `minmax(${least}, max-content)` : `minmax(calc(${least} * 0.6), auto)`
 }
 
 /** Rows that match every word of a filter. */
@@ -134,9 +134,9 @@ export function DataTable<T>({ label, rows, columns, id, open, filter, tools, no
                   <div key={c.key} role="columnheader" data-align={c.align} aria-sort={sort?.key === c.key ? (sort.desc ? 'descending' : 'ascending') : undefined}>
                     {c.sort ? (
                       <button type="button" className={css.sort} onClick={() => setSort({ key: c.key, desc: sort?.key === c.key ? !sort.desc : false })}>
-                        <span>{c.title}</span>{sort?.key === c.key && (sort.desc ? <IconChevronDown size={12} /> : <IconChevronUp size={12} />)}
+                        {c.title}{sort?.key === c.key && (sort.desc ? <IconChevronDown size={12} /> : <IconChevronUp size={12} />)}
                       </button>
-                    ) : c.title ? <span>{c.title}</span> : <span className="visually-hidden">Actions</span>}
+                    ) : c.title || <span className="visually-hidden">Actions</span>}
                   </div>
                 ))}
               </div>
