@@ -44,16 +44,18 @@ export default {
   long: 'keeps over twenty browsers open, and reloads each page five times',
   fresh: true,
   async run(s) {
+    const second = await s.login()
+    const session = await second.context().cookies() // shared, since a token has only so many
     const open = new Map()
     const keepOpen = async (path, measured) => {
-      const page = await s.login() // a browser each, since one allows only six streams
+      const page = await s.visitor() // a browser each, since one allows only six streams
+      await page.context().addCookies(session)
       await s.go(page, path)
       await settled(s, page)
       open.set(page, { measured })
       return page
     }
 
-    const second = await s.login()
     const compare = async () => {
       for (const [page, options] of open) await equalsReloaded(s, page, second, options)
     }

@@ -24,6 +24,7 @@ async function contentOf(page, measured) {
 export async function equalsReloaded(s, open, second, { measured = [], prepare } = {}) {
   await second.goto(open.url())
   await settled(s, second)
+  await s.sees(second.locator('.usersstate')) // two login forms would be equal too
   await prepare?.(second)
 
   await s.until(`${open.url()} equals a reloaded page`, async () => {
