@@ -1,7 +1,8 @@
 import type { QueryClient } from '@tanstack/react-query'
 import { useSyncExternalStore } from 'react'
 
-import { forgetRevisions } from './queries'
+import { serverTime } from './clock'
+import { forgetRevisions, mayShowWindows } from './queries'
 import { refresher } from './refresh'
 import type { components } from './schema.gen'
 
@@ -14,6 +15,7 @@ export interface Live {
 }
 
 const silence = 40_000 // a stream says something every 15 s, so this long without a word is a dead one
+const clockError = 10_000 // generous, so that no event since the page was loaded is taken for an older one
 
 let live: Live = { state: 'connecting', since: Date.now(), events: [] }
 const listeners = new Set<() => void>()
@@ -100,6 +102,7 @@ export function listen(qc: QueryClient): () => void {
           last = m.id ?? last
           const ev = JSON.parse(m.data) as LiveEvent
           fresh.set(idOf(ev), ev)
+          if (m.event === 'window' && serverTime(Date.now()) - Date.parse(ev.at) < performance.now() + clockError) again.changed(mayShowWindows)
         }
         if (fresh.size > 0) set({ events: [...[...fresh.values()].reverse(), ...live.events.filter((e) => !fresh.has(idOf(e)))].slice(0, 200) })
       }

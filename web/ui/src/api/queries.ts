@@ -1,4 +1,4 @@
-import { queryOptions, useMutation, useQueryClient } from '@tanstack/react-query'
+import { type Query, queryOptions, useMutation, useQueryClient } from '@tanstack/react-query'
 import type { PathsWithMethod } from 'openapi-typescript-helpers'
 
 import { type Got, type Init, read } from './client'
@@ -13,6 +13,11 @@ type Readable = PathsWithMethod<paths, 'get'>
 
 const configuration = new Set<string>(['/config', ...kinds.map((kind) => kind.path)])
 const revisions = new Map<string, string | undefined>() // of those, as last read
+
+const ofStateAlone = new Set<unknown>([...configuration, '/answers', '/pool-health', '/servers', '/safety'])
+
+/** Whether the expiry of cached answers can matter to a query. It changes no state, so the large reads are spared. */
+export const mayShowWindows = (query: Query) => !ofStateAlone.has(query.queryKey[0])
 
 /** Makes the next reads unconditional. A cluster that has been recovered may use a revision again. */
 export const forgetRevisions = () => revisions.clear()

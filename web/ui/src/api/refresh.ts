@@ -9,6 +9,11 @@ const longestRest = 10_000
 const restPerWork = 3 // so a slow read keeps the node busy for a quarter of the time
 const patience = 60_000 // no response takes longer: the node ends it
 
+interface Refresher {
+  changed: (concerns?: (query: Query) => boolean) => void
+  stop: () => void
+}
+
 /** For a query that makes the node ask other servers, so that changes repeat it only now and then. */
 export const seldom = { rest: 30_000 }
 
@@ -22,7 +27,7 @@ export function refreshAll(client: QueryClient): Promise<void> {
  * finishes a read that is under way, rests in proportion to the time that took, and is then read once for all that has
  * changed meanwhile. A hidden tab waits until it is shown. A query opts out with `staleTime: 'static'`.
  */
-export function refresher(client: QueryClient): { changed: () => void; stop: () => void } {
+export function refresher(client: QueryClient): Refresher {
   const cache = client.getQueryCache()
   const due = new Set<Query>() // changed since their last read began
   const began = new WeakMap<Query, number>()
@@ -76,8 +81,8 @@ export function refresher(client: QueryClient): { changed: () => void; stop: () 
   })
 
   return {
-    changed: () => {
-      for (const query of cache.findAll({ predicate: (q) => !q.isStatic() })) {
+    changed: (concerns = () => true) => {
+      for (const query of cache.findAll({ predicate: (q) => !q.isStatic() && concerns(q) })) {
         query.invalidate()
         due.add(query)
       }

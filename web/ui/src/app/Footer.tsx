@@ -1,11 +1,12 @@
 import { useQuery } from '@tanstack/react-query'
 
 import { get } from '../api/queries'
+import { seldom } from '../api/refresh'
 import { Go } from '../shared/Go'
 
 // Any address does: the answer names the data that it comes from.
 const asked = { params: { query: { address: '192.0.2.1' } } }
-export const geoSourcesQuery = { ...get('/geo/lookup', asked), staleTime: 600_000 }
+export const geoSourcesQuery = { ...get('/geo/lookup', asked), staleTime: 600_000, meta: seldom }
 
 /**
  * The credit that a geolocation database's license requires wherever its results are shown, which previews and dialogs

@@ -61,7 +61,9 @@ func (log *Log) Emit(ev notification.Event) {
 
 	close(log.added)
 	log.added = make(chan struct{})
-	log.noteChangeLocked()
+	if ev.Type != "window" { // cached answers expire with time alone
+		log.noteChangeLocked()
+	}
 }
 
 // Since returns the events after seq, and a channel that is closed when there are more.

@@ -7,7 +7,7 @@ import (
 )
 
 // LastChange returns when the node's state or answers last changed, and a channel that is closed when they next do. Every
-// event counts as a change, and many changes have no event.
+// event but a TTL window's counts as a change, and many changes have no event.
 func (log *Log) LastChange() (time.Time, <-chan struct{}) {
 	log.mu.Lock()
 	defer log.mu.Unlock()
