@@ -1,47 +1,22 @@
 import assert from 'node:assert/strict'
 
-import { settled } from './lib/places.mjs'
-import { equalsReloaded } from './lib/reloaded.mjs'
+import { settled } from './places.mjs'
+import { equalsReloaded } from './reloaded.mjs'
 
-const plan = '/drills/plans/leave-us-east'
+export const plan = '/drills/plans/leave-us-east'
 
 // Loads, shares of them and counts of probes, which the demo's clients and the nodes move all the time.
-const figures = /-?[\d.,]+k?( ?%)?/g
-const loads = /[\d.,]+k? \(<?[\d.]+ ?%\)/g
+export const figures = /-?[\d.,]+k?( ?%)?/g
+export const loads = /[\d.,]+k? \(<?[\d.]+ ?%\)/g
 
-/** Each page, with the figures on it that change by themselves. Live events is left out: it lists what a tab has seen. */
-const pages = {
-  '/': [loads],
-  '/health': [],
-  '/health/web-us-east/a': [figures],
-  '/incidents': [],
-  '/controls': [],
-  '/services': [],
-  '/services/www.example.com': [loads, /[\d.]+ ?%/g],
-  '/pools': [],
-  '/regions': [],
-  '/monitors': [],
-  '/templates': [],
-  '/what-if?name=www.example.com&client=US': [/index \d+/g],
-  '/capacity': [figures],
-  '/drills': [],
-  [plan]: [figures],
-  '/safety-rules': [],
-  '/zones': [],
-  '/zones/example.com': [],
-  '/changes': [],
-  '/changes/history': [],
-  '/changes/audit': [],
-  '/cluster': [figures],
-  '/queries': [],
-  '/notifications': [],
-  '/access?tab=users': [],
-  '/access?tab=tokens': [],
-}
-
-export default {
-  title: 'every open page equals a reloaded one, through failures, drains, drills and colleagues’ changes',
-  long: 'keeps over twenty browsers open, and reloads each page five times',
+/**
+ * Returns a story that keeps pages open through a failure, a drain, a drill, a real failover and a colleague's changes.
+ * `pages` has, by path, the figures that change by themselves. With `runs`, it also keeps open the failover dialog and
+ * the pages of what it starts. Each page needs a browser, so a story takes only a few.
+ */
+export const following = (what, pages, runs = false) => ({
+  title: `open pages on ${what} equal reloaded ones, whatever happens`,
+  long: 'keeps many browsers open, and reloads each page five times',
   fresh: true,
   async run(s) {
     const second = await s.login()
@@ -76,9 +51,11 @@ export default {
       await s.open(page, 'Fail over')
       await settled(s, page)
     }
-    const withDialog = await keepOpen(plan)
-    await openDialog(withDialog)
-    open.set(withDialog, { measured: [figures], prepare: openDialog })
+    if (runs) {
+      const page = await keepOpen(plan)
+      await openDialog(page)
+      open.set(page, { measured: [figures], prepare: openDialog })
+    }
 
     await s.step('a failure', async () => {
       await s.world.faults('break', 'eu-central')
@@ -91,7 +68,7 @@ export default {
 
     await s.step('a drain', async () => {
       const { body } = await s.put('POST', '/controls', { target: 'region/ap-southeast', action: 'drain', reason: 'x' })
-      await keepOpen(`/controls/${body.id}`, [figures])
+      if (runs) await keepOpen(`/controls/${body.id}`, [figures])
       await compare()
 
       await s.put('DELETE', `/controls/${body.id}`)
@@ -100,7 +77,7 @@ export default {
 
     await s.step('a drill', async () => {
       const { body } = await s.put('POST', '/drills', { outage: ['region/us-east'], hold: '1h', reason: 'game day' })
-      await keepOpen(`/drills/${body.id}`, [figures])
+      if (runs) await keepOpen(`/drills/${body.id}`, [figures])
       await regionIs('us-east', 'down')
       await compare()
 
@@ -112,7 +89,7 @@ export default {
       await s.world.faults('break', 'us-east')
       await regionIs('us-east', 'down')
       const { body } = await s.put('POST', '/drills', { plan: 'leave-us-east', real: true, reason: 'it is down' })
-      await keepOpen(`/drills/${body.id}`, [figures])
+      if (runs) await keepOpen(`/drills/${body.id}`, [figures])
       await s.put('GET', `/drills/${body.id}?until=finished`)
       await compare()
     })
@@ -124,10 +101,10 @@ export default {
       await s.put('POST', '/users', { name: 'anna', role: 'editor', password: 'anna-has-a-password' })
       await s.put('POST', '/tokens', { name: 'deploy', role: 'operator' })
       await s.put('POST', '/drafts', {
-        title: 'no mail',
+        title: 'no plan',
         changes: [{ deleteObject: { object: 'drill-plan/leave-us-east' } }],
       })
       await compare()
     })
   },
-}
+})
