@@ -1,7 +1,11 @@
 import { settled } from './places.mjs'
 
 // What differs between any two looks at a page: times, durations and live measurements.
-const moving = [/\d\d:\d\d(:\d\d)?(\.\d+)?/g, /([\d.,]+ ?(ms|µs|s|min|h|m|d)\b ?)+/g, /[\d.,]+k? ?(\/s|qps|[kKM]i?B)/g]
+const moving = [
+  /\d\d:\d\d(:\d\d)?(\.\d+)?/g,
+  /([\d.]+ to )?([\d.,]+ ?(ms|µs|s|min|h|m|d)\b ?)+(ago)?|just now/g,
+  /[\d.,]+k? ?(\/s|qps|[kKM]i?B)/g,
+]
 
 /** Returns a page's lines of text, and the colours of its marks and its map. */
 async function contentOf(page, measured) {

@@ -80,15 +80,13 @@ export function ReceiverForm({ name }: { name?: string }) {
   const [sendTest, setSendTest] = useState(!name)
   const queries = useQueryClient()
   const set = (part: Partial<Draft>) => setDraft({ ...draft, ...part })
-  const save = useWrite(
-    async (reason: string) => {
-      await store(draft, name ? was?.etag : '"0"', reason)
+  const save = useWrite(async (reason: string) => {
+    await store(draft, name ? was?.etag : '"0"', reason)
 
-      const test = testDelivery(draft.name)
-      await queries.resetQueries({ queryKey: test.queryKey })
-      if (sendTest) void queries.prefetchQuery(test)
-    },
-  )
+    const test = testDelivery(draft.name)
+    await queries.resetQueries({ queryKey: test.queryKey })
+    if (sendTest) void queries.prefetchQuery(test)
+  })
 
   const load = async () => {
     setError(undefined)

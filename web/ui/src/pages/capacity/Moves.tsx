@@ -76,7 +76,9 @@ export function Moves({ moves }: { moves: Schemas['ForecastMove'][] }) {
           {moves.slice(0, 10).map((m) => (
             <Table.Tr key={`${m.country} ${m.from} ${m.to}`}>
               <Table.Td>{countryName(m.country)}</Table.Td>
-              <Table.Td className="mono" style={{ whiteSpace: 'nowrap' }}>{m.to || 'no region'}</Table.Td>
+              <Table.Td className="mono" style={{ whiteSpace: 'nowrap' }}>
+                {m.to || 'no region'}
+              </Table.Td>
               <Table.Td>{percent(m.share)}</Table.Td>
               <Table.Td>{loadText(m.load)}</Table.Td>
               <Table.Td>{distanceText(m.addedKm)}</Table.Td>

@@ -18,9 +18,7 @@ function whyNot(cluster: Cluster, member: Member): string | undefined {
 export function StepDown({ cluster, member }: { cluster: Cluster; member: Member }) {
   const leads = member.node === cluster.leader
   const query: Record<string, string> = leads ? { from: member.node } : { to: member.node }
-  const move = useWrite(
-    (reason: string) => write('post', '/cluster/step-down', { params: { query } }, { reason }),
-  )
+  const move = useWrite((reason: string) => write('post', '/cluster/step-down', { params: { query } }, { reason }))
   if (!member.voter) return null
 
   const copyable = (reason: string) => ({

@@ -67,8 +67,8 @@ export function Switches({ rules }: { rules: Schemas['SafetyRule'][] }) {
 
 function Turn({ name, on }: { name: string; on: boolean }) {
   const word = on ? 'on' : 'off'
-  const turn = useWrite(
-    (reason: string) => write('put', '/switches/{name}', { params: { path: { name } }, body: { on, reason } }),
+  const turn = useWrite((reason: string) =>
+    write('put', '/switches/{name}', { params: { path: { name } }, body: { on, reason } }),
   )
   return (
     <ConfirmAction

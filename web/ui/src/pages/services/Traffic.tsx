@@ -65,11 +65,23 @@ export function Traffic({ name, answers, pools, located }: Props) {
   const parts = rows.flatMap((r) =>
     r.share === undefined ? [] : [{ name: r.region || 'no region', share: r.share, color: color(r.region) }],
   )
-  const source = loads
-    ? <>The loads of this service’s pools, reported <LoadsTime />.</>
-    : `Answers to ${body.type} queries, ${weightedBy(body.sources)}.`
+  const source = loads ? (
+    <>
+      The loads of this service’s pools, reported <LoadsTime />.
+    </>
+  ) : (
+    `Answers to ${body.type} queries, ${weightedBy(body.sources)}.`
+  )
   return (
-    <Panel title="Traffic by region" note={<>{source}{located && ' Click a country to see its answer.'}</>}>
+    <Panel
+      title="Traffic by region"
+      note={
+        <>
+          {source}
+          {located && ' Click a country to see its answer.'}
+        </>
+      }
+    >
       <div className={located ? 'live' : 'narrow'}>
         {located && <ServiceMap name={name} pools={pools} body={body} color={color} />}
         <div>

@@ -203,8 +203,8 @@ export function NewKey({ button, done }: { button?: ButtonProps; done?: (name: s
 
 export function EditKey({ of }: { of: Key }) {
   const [updates, setUpdates] = useState(noUpdates)
-  const save = useWrite(
-    (reason: string) => write('patch', '/tsig-keys/{name}', { ...pathOf(of), body: bodyOf(updates) }, { reason }),
+  const save = useWrite((reason: string) =>
+    write('patch', '/tsig-keys/{name}', { ...pathOf(of), body: bodyOf(updates) }, { reason }),
   )
   return (
     <FormButton
@@ -259,9 +259,7 @@ export function RollKey({ of, show }: { of: Key; show: (made?: KeySecret) => voi
 }
 
 export function RetireKey({ of }: { of: Key }) {
-  const retire = useWrite(
-    (reason: string) => write('post', '/tsig-keys/{name}/retire', pathOf(of), { reason }),
-  )
+  const retire = useWrite((reason: string) => write('post', '/tsig-keys/{name}/retire', pathOf(of), { reason }))
   return (
     <ConfirmAction
       label="Retire"

@@ -34,8 +34,8 @@ export function SecondaryActions({ status, size = 'compact-sm', removable }: Pro
 
 function Refresh({ status: { name }, size }: Props) {
   const [full, setFull] = useState<true>()
-  const refresh = useWrite(
-    () => write('post', '/secondary-zones/{name}/refresh', { params: { path: { name }, query: { full } } }),
+  const refresh = useWrite(() =>
+    write('post', '/secondary-zones/{name}/refresh', { params: { path: { name }, query: { full } } }),
   )
   return (
     <ConfirmAction
@@ -60,9 +60,7 @@ function Refresh({ status: { name }, size }: Props) {
 }
 
 function Promote({ status, size }: Props) {
-  const promote = useWrite(
-    (reason: string) => write('delete', '/secondary-zones/{name}', pathOf(status), { reason }),
-  )
+  const promote = useWrite((reason: string) => write('delete', '/secondary-zones/{name}', pathOf(status), { reason }))
   return (
     <ConfirmAction
       label="Promote"
@@ -83,8 +81,8 @@ function Promote({ status, size }: Props) {
 }
 
 function Remove({ status, size }: Props) {
-  const remove = useWrite(
-    (reason: string) => write('post', '/secondary-zones/{name}/remove', pathOf(status), { reason }),
+  const remove = useWrite((reason: string) =>
+    write('post', '/secondary-zones/{name}/remove', pathOf(status), { reason }),
   )
   return (
     <ConfirmAction
@@ -111,23 +109,21 @@ const listed = 10
 export function Held({ status }: Props) {
   const { name, serial, hold, held = [], awaiting = [] } = status
   const [keep, setKeep] = useState<true>()
-  const approve = useWrite(
-    (reason: string) =>
-      write(
-        'post',
-        '/secondary-zones/{name}/approve',
-        { params: { path: { name }, query: { serial, keep } } },
-        { reason },
-      ),
+  const approve = useWrite((reason: string) =>
+    write(
+      'post',
+      '/secondary-zones/{name}/approve',
+      { params: { path: { name }, query: { serial, keep } } },
+      { reason },
+    ),
   )
-  const admit = useWrite(
-    ({ member, reason }: { member: string; reason: string }) =>
-      write(
-        'post',
-        '/secondary-zones/{name}/members/{member}/approve',
-        { params: { path: { name, member } } },
-        { reason },
-      ),
+  const admit = useWrite(({ member, reason }: { member: string; reason: string }) =>
+    write(
+      'post',
+      '/secondary-zones/{name}/members/{member}/approve',
+      { params: { path: { name, member } } },
+      { reason },
+    ),
   )
   if (!hold && awaiting.length === 0) return null
   const dropped = held.slice(0, listed).join(', ') + (held.length > listed ? ` and ${held.length - listed} more` : '')

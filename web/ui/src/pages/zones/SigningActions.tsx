@@ -43,8 +43,8 @@ export function Sign({ status, etag }: Props) {
   const { zone, state } = status
   const [chosen, setChosen] = useState<Partial<Schemas['SigningPolicy']>>({})
   const body = { ...status.policy, ...chosen, name: zone } as Schemas['SigningPolicy']
-  const sign = useWrite(
-    (reason: string) => write('put', '/zones/{zone}/dnssec', { params: { path: { zone } }, body }, { etag, reason }),
+  const sign = useWrite((reason: string) =>
+    write('put', '/zones/{zone}/dnssec', { params: { path: { zone } }, body }, { etag, reason }),
   )
   const flags = Object.entries(chosen)
     .map(([flag, value]) => ` --${flag} ${value as string}`)
@@ -100,9 +100,8 @@ export function Roll({ status, etag }: Props) {
   const { zone, state } = status
   const [role, setRole] = useState<'zsk' | 'ksk'>('zsk')
   const body = isSplit(status) ? { role } : {}
-  const roll = useWrite(
-    (reason: string) =>
-      write('post', '/zones/{zone}/dnssec/rollovers', { params: { path: { zone } }, body }, { etag, reason }),
+  const roll = useWrite((reason: string) =>
+    write('post', '/zones/{zone}/dnssec/rollovers', { params: { path: { zone } }, body }, { etag, reason }),
   )
   return (
     <ConfirmAction
@@ -140,9 +139,8 @@ export function Roll({ status, etag }: Props) {
 
 /** Ends the wait for delegated servers that fail or cannot be checked. */
 export function OverrideWait({ status: { zone, waiting }, etag }: Props) {
-  const override = useWrite(
-    (reason: string) =>
-      write('post', '/zones/{zone}/dnssec/override', { params: { path: { zone } } }, { etag, reason }),
+  const override = useWrite((reason: string) =>
+    write('post', '/zones/{zone}/dnssec/override', { params: { path: { zone } } }, { etag, reason }),
   )
   return (
     <ConfirmAction
@@ -171,8 +169,8 @@ export function OverrideWait({ status: { zone, waiting }, etag }: Props) {
 }
 
 export function Unsign({ status: { zone }, etag }: Props) {
-  const unsign = useWrite(
-    (reason: string) => write('delete', '/zones/{zone}/dnssec', { params: { path: { zone } } }, { etag, reason }),
+  const unsign = useWrite((reason: string) =>
+    write('delete', '/zones/{zone}/dnssec', { params: { path: { zone } } }, { etag, reason }),
   )
   return (
     <ConfirmAction
