@@ -28,7 +28,7 @@ async function guardedRun(s, admin) {
   await s.put('POST', '/users', { ...carl, role: 'operator' })
   await s.put('PUT', '/drill-plans/leave-eu', { name: 'leave-eu', approvals: 1, steps })
   await s.put('PUT', '/safety-rules/keep-all', { name: 'keep-all', atLeast: { regions: 3 } })
-  const operator = await s.login(carl)
+  const operator = await s.login({ user: carl.name, password: carl.password })
 
   await s.step('the dialog names the override before anything is submitted', async () => {
     await s.go(operator, '/drills/plans/leave-eu')
