@@ -17,7 +17,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/tail"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // ClusterEnv is the [Env] of a real cluster.
@@ -104,7 +103,7 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 // callStepWebhook calls the webhook of a step. Its idempotency key is the same for every leader and every attempt.
 func (env *ClusterEnv) callStepWebhook(ctx context.Context, r *policy.Drill, step int, failed func(code int, err error)) (int, error) {
 	named := *r
-	named.Actor = wording.Actor(env.State(), r.Actor)
+	named.Actor = cmp.Or(env.State().TokenName(r.Actor), r.Actor)
 	return env.CallWebhook(ctx, drill.Webhook(&named, step), failed)
 }
 
