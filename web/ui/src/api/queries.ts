@@ -53,7 +53,7 @@ export function get<P extends Readable>(path: P, init?: Init<P, 'get'>) {
 }
 
 /** A mutation after which the page is read again, whether it went well or was refused as stale. */
-export function useWrite<V, R>(make: (v: V) => Promise<R>, _touches?: readonly string[]) {
+export function useWrite<V, R>(make: (v: V) => Promise<R>) {
   const qc = useQueryClient()
   return useMutation({ mutationFn: make, retry: false, onSettled: () => void refreshAll(qc) })
 }

@@ -13,8 +13,6 @@ import { Time } from '../../shared/Time'
 import { FailoverOutlook } from './FailoverOutlook'
 import type { Drill, StepRun } from './words'
 
-const touches = ['/drills', '/controls', '/status'] as const
-
 interface StepProps {
   run: Drill
   step: StepRun
@@ -93,10 +91,7 @@ export function CallsInFlight({ steps }: { steps: readonly StepRun[] }) {
 function Retry({ run, step, force }: StepProps & { force?: boolean }) {
   const [override, setOverride] = useState<string[]>([])
   const params = { path: { id: run.id }, query: { step: step.name, force } }
-  const retry = useWrite(
-    (reason: string) => write('post', '/drills/{id}/retry', { params }, { reason, override }),
-    touches,
-  )
+  const retry = useWrite((reason: string) => write('post', '/drills/{id}/retry', { params }, { reason, override }))
   const command = `failover retry ${run.id} --step ${step.name}${force ? ' --force' : ''}`
 
   return (
@@ -137,7 +132,7 @@ function RuleChoice({ chosen, set }: { chosen: string[]; set: (rules: string[]) 
 
 export function Skip({ run, step }: StepProps) {
   const params = { path: { id: run.id }, query: { step: step.name } }
-  const skip = useWrite((reason: string) => write('post', '/drills/{id}/skip', { params }, { reason }), touches)
+  const skip = useWrite((reason: string) => write('post', '/drills/{id}/skip', { params }, { reason }))
 
   return (
     <ConfirmAction
@@ -159,7 +154,7 @@ export function Skip({ run, step }: StepProps) {
 
 export function Abort({ run }: { run: Drill }) {
   const params = { path: { id: run.id } }
-  const abort = useWrite((reason: string) => write('post', '/drills/{id}/abort', { params }, { reason }), touches)
+  const abort = useWrite((reason: string) => write('post', '/drills/{id}/abort', { params }, { reason }))
 
   return (
     <ConfirmAction
@@ -180,7 +175,7 @@ export function Abort({ run }: { run: Drill }) {
 export function Approve({ run }: { run: Drill }) {
   const me = useSession().data?.body.actor ?? ''
   const params = { path: { id: run.id } }
-  const approve = useWrite((reason: string) => write('post', '/drills/{id}/approve', { params }, { reason }), touches)
+  const approve = useWrite((reason: string) => write('post', '/drills/{id}/approve', { params }, { reason }))
   const step = run.steps.find((s) => s.kind === 'approval' && s.state === 'running')
   if (!step) return null
 

@@ -95,10 +95,8 @@ function Outcome({ drill, phase, report }: { drill: Drill; phase: string; report
   )
 }
 
-const touches = ['/drills', '/reports', '/controls', '/windows', '/health', '/answers'] as const
-
 function Abort({ drill }: { drill: Drill }) {
-  const abort = useWrite((reason: string) => write('post', '/drills/{id}/abort', { params: { path: { id: drill.id } } }, { reason }), touches)
+  const abort = useWrite((reason: string) => write('post', '/drills/{id}/abort', { params: { path: { id: drill.id } } }, { reason }))
   if (drill.over) return null
   const out = drill.steps.flatMap((s) => (s.controls?.length ? [s.text ?? s.name] : []))
   return (
@@ -112,7 +110,7 @@ function Abort({ drill }: { drill: Drill }) {
 
 function Approve({ drill }: { drill: Drill }) {
   const me = useSession().data?.body.actor
-  const approve = useWrite((reason: string) => write('post', '/drills/{id}/approve', { params: { path: { id: drill.id } } }, { reason }), touches)
+  const approve = useWrite((reason: string) => write('post', '/drills/{id}/approve', { params: { path: { id: drill.id } } }, { reason }))
   const step = drill.steps.find((s) => s.kind === 'approval' && s.state === 'running')
   if (drill.over || !step) return null
   const refused = me === drill.actor ? 'You started this drill, so someone else must approve it.' : me && step.approvedBy?.includes(me) ? 'You already approved this drill.' : undefined

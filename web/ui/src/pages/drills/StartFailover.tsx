@@ -15,10 +15,7 @@ export function StartFailover({ plan }: { plan: string }) {
   const navigate = useNavigate()
   const [override, setOverride] = useState<string[]>([])
   const body = { plan, real: true }
-  const start = useWrite(
-    (reason: string) => write('post', '/drills', { body }, { reason, override }),
-    ['/drills', '/status'],
-  )
+  const start = useWrite((reason: string) => write('post', '/drills', { body }, { reason, override }))
 
   async function run(reason: string) {
     const made = await start.mutateAsync(reason)
