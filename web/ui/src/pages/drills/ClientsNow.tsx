@@ -30,7 +30,7 @@ export function ClientsNow() {
       <StateIcon state={status?.tone ?? 'unknown'} />
       <Text size="sm">
         <b>Now:</b> {status?.headline ?? 'not measured'}.{' '}
-        <Go to="/" className="underlined">
+        <Go to="/" c="inherit" className="underlined">
           Overview
         </Go>
       </Text>
