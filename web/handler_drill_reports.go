@@ -96,8 +96,25 @@ func (s *server) GetReport(c *gin.Context, id string) {
 		}
 		c.Data(http.StatusOK, media+"; charset=utf-8", []byte(text))
 	default:
-		s.writeJSON(c, http.StatusOK, s.renderReport(&v, isPractice(state, &v)))
+		report := s.renderReport(&v, isPractice(state, &v))
+		report.Conclusion = renderConclusion(drill.Conclude(s.reportForDisplay(state, v)))
+		s.writeJSON(c, http.StatusOK, report)
 	}
+}
+
+// findingTones gives the tone for each grade of a finding.
+var findingTones = map[string]api.EndpointState{policy.CheckOK: "up", policy.CheckWarn: "degraded", policy.CheckFail: "down", "": "unknown"}
+
+// renderConclusion converts a report's conclusion to its API form.
+func renderConclusion(c drill.Conclusion) *api.ReportConclusion {
+	out := &api.ReportConclusion{
+		Result:   api.ReportFinding{Text: c.Result.Text, Tone: findingTones[c.Result.Grade]},
+		Warnings: c.Warnings, Unchecked: c.Unchecked,
+	}
+	if c.Traffic.Text != "" {
+		out.Traffic = &api.ReportFinding{Text: c.Traffic.Text, Tone: findingTones[c.Traffic.Grade]}
+	}
+	return out
 }
 
 // renderReport converts the report of a drill or failover to its API form.

@@ -6601,7 +6601,26 @@ components:
         cut: {type: boolean, description: The report was truncated to fit 64 KiB.}
         summary: {type: array, items: {type: string}, description: 'For a failover, sentences that say what failed and what it did to clients. Lists of reports omit it.'}
         incidents: {type: array, items: {type: string}, description: 'For a failover, the IDs of its incidents.'}
+        conclusion: {$ref: '#/components/schemas/ReportConclusion', x-go-type: '*ReportConclusion'}
       examples: [{"id": "d17", "kind": "drill", "title": "weekly", "targets": ["region/us-east"], "result": "done", "at": {}, "rto": "1m30s", "achieved": "31s", "met": true}]
+    ReportConclusion:
+      type: object
+      description: What a report says before its evidence, in words that may change between releases. Lists of reports omit it.
+      required: [result]
+      properties:
+        result: {$ref: '#/components/schemas/ReportFinding', description: 'How it ended, and how that compares with the recovery target.'}
+        traffic: {$ref: '#/components/schemas/ReportFinding', x-go-type: '*ReportFinding', description: Whether traffic went on after cached answers had expired. Absent if no clients were to move.}
+        warnings: {type: array, items: {type: string}, description: What the result does not cover.}
+        unchecked: {type: array, items: {type: string}, description: What the run could not see.}
+      examples: [{"result": {"text": "Done: new connections moved in 31s.", "tone": "up"}}]
+    ReportFinding:
+      type: object
+      description: A sentence of a report's conclusion.
+      required: [text, tone]
+      properties:
+        text: {type: string, description: The sentence.}
+        tone: {$ref: '#/components/schemas/EndpointState', description: The state to draw it with.}
+      examples: [{"text": "Done: new connections moved in 31s.", "tone": "up"}]
     IncidentList:
       type: object
       description: A list of incidents.

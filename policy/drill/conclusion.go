@@ -17,8 +17,7 @@ type Finding struct {
 	Text  string
 }
 
-// A Conclusion is what a report says before its evidence, in every form that people read. The web UI draws the same one
-// in conclusion.ts, and the tests of both read the same cases.
+// A Conclusion is what a report says before its evidence, in every form that people read.
 type Conclusion struct {
 	Result    Finding
 	Traffic   Finding  // at the targets after cached answers had expired; without text if no clients were to move

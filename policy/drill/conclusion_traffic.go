@@ -49,10 +49,11 @@ func lateTraffic(v *policy.EvacuationReport) Finding {
 	return Finding{policy.CheckOK, "The access logs show no request after cached answers expired."}
 }
 
-// lateFigure describes traffic that a curve measured wholly between two Unix times, or returns "".
+// lateFigure describes traffic that a curve measured wholly between two Unix times, or returns "". A load, such as a
+// processor's, may never reach zero, so it counts only from the share at which it would hold up a drain.
 func lateFigure(c *tail.Curve, from, to int64) string {
 	for _, row := range c.Rows {
-		if row.Kind == tail.Load && isBusy(row) && row.Age != nil && to-*row.Age > from {
+		if row.Kind == tail.Load && isLoaded(row) && row.Age != nil && to-*row.Age > from {
 			return fmt.Sprintf("the load of %s was still %s", row.Target, rateText(*row.Rate))
 		}
 	}
@@ -64,7 +65,7 @@ func lateFigure(c *tail.Curve, from, to int64) string {
 		}
 	}
 
-	if most == 0 {
+	if most == 0 || (c.Source == tail.Load && most < tail.SafeShare) {
 		return ""
 	}
 	return "up to " + rateText(100*most) + "% of the earlier traffic"
@@ -97,6 +98,11 @@ func logGap(c *tail.Curve) string {
 
 // isBusy reports whether a row shows any traffic.
 func isBusy(row tail.Row) bool { return row.Rate != nil && *row.Rate > 0 }
+
+// isLoaded is like isBusy, but disregards a remainder that is small beside the earlier rate.
+func isLoaded(row tail.Row) bool {
+	return isBusy(row) && (row.Before == nil || *row.Rate >= tail.SafeShare**row.Before)
+}
 
 // rateText formats a number with three significant digits.
 func rateText(v float64) string {

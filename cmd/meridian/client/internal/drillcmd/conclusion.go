@@ -100,7 +100,7 @@ func storedTail(r *api.Report) *tail.Curve {
 
 	if r.Verdict != nil {
 		for _, row := range r.Verdict.Rows {
-			c.Rows = append(c.Rows, tail.Row{Endpoint: row.Endpoint, Kind: string(row.Kind), Target: row.Target, Rate: row.Rate, Age: row.Age})
+			c.Rows = append(c.Rows, tail.Row{Endpoint: row.Endpoint, Kind: string(row.Kind), Target: row.Target, Before: row.Before, Rate: row.Rate, Age: row.Age})
 		}
 	}
 	return c

@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// A conclusionCase is a report and the sentences of its conclusion. The web UI's tests read the same ones.
+// A conclusionCase is a report and the sentences of its conclusion.
 type conclusionCase struct {
 	report api.Report
 	want   []string
@@ -31,7 +31,7 @@ func conclusionCases(t *testing.T) map[string]conclusionCase {
 		}
 	}
 
-	text, err := os.ReadFile("../../../../../web/ui/src/pages/drills/conclusion.cases.json")
+	text, err := os.ReadFile("testdata/conclusions.json")
 	if err == nil {
 		err = json.Unmarshal(text, &file)
 	}

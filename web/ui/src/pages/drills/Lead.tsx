@@ -5,11 +5,14 @@ import { ManualLink } from '../../shared/ManualLink'
 import { Panel } from '../../shared/Panel'
 import { StateIcon, StatusBadge } from '../../shared/Status'
 import { ClientsNow, FailoverPhase } from './ClientsNow'
-import { conclude, hadOutage } from './conclusion'
 import css from './Lead.module.css'
 import { Result } from './Result'
-import { stagesOf } from './stages'
+import { hadOutage, stagesOf } from './stages'
 import { type Report, recoveryText, resultOf } from './words'
+
+/** The node's conclusion of a report. A node of an earlier release sends none. */
+const conclude = (report: Report): NonNullable<Report['conclusion']> =>
+  report.conclusion ?? { result: { tone: 'unknown', text: `Result: ${resultOf(report.result, report.met).word}.` } }
 
 /** The badge beside the title of a report, in the colour of its result. */
 export function LeadBadge({ report }: { report: Report }) {
@@ -17,12 +20,12 @@ export function LeadBadge({ report }: { report: Report }) {
   if (report.practice) return <Result phase={report.result} practice size="md" />
 
   const word = hadOutage(report) ? 'outage' : resultOf(report.result, report.met).word
-  return <StatusBadge state={conclude(report).result.state} word={word} size="md" />
+  return <StatusBadge state={conclude(report).result.tone} word={word} size="md" />
 }
 
 /** What a report leads with: its result, what that leaves out, and a picture of the recovery. */
 export function Lead({ report, title, actions }: { report: Report; title?: string; actions?: ReactNode }) {
-  const { result, warnings, traffic, unchecked } = conclude(report)
+  const { result, warnings = [], traffic, unchecked = [] } = conclude(report)
   const split = report.outage?.split
   const rows = [
     ['New connections moved', split?.movedText],
@@ -32,7 +35,7 @@ export function Lead({ report, title, actions }: { report: Report; title?: strin
   ].filter(([, text]) => text)
 
   return (
-    <Panel className={`panel ${css.lead}`} data-state={result.state} title={title} actions={actions}>
+    <Panel className={`panel ${css.lead}`} data-state={result.tone} title={title} actions={actions}>
       <p className={css.result}>{result.text}</p>
       {report.real && <ClientsNow />}
       {warnings.map((text) => (
@@ -43,10 +46,10 @@ export function Lead({ report, title, actions }: { report: Report; title?: strin
       ))}
       {traffic && (
         <p className={css.finding}>
-          <StateIcon state={traffic.state} />
+          <StateIcon state={traffic.tone} />
           <span>
             {traffic.text}{' '}
-            {traffic.state !== 'up' && <ManualLink href={manualOn('connections')}>Open connections</ManualLink>}
+            {traffic.tone !== 'up' && <ManualLink href={manualOn('connections')}>Open connections</ManualLink>}
           </span>
         </p>
       )}

@@ -1,6 +1,15 @@
 import { parseDuration } from '../../shared/Time'
-import { hadOutage, leftBefore, movedClients } from './conclusion'
 import { type Report, isSimulated, recoveryText } from './words'
+
+/** Reports whether some clients had nowhere to go during an automatic failover. */
+export const hadOutage = (r: Report) => r.code === 'outage' || !!r.timeline?.some((n) => n.phase === 'outage')
+
+/** Reports whether servers were to leave the answers. A drill that only ignores or silences a node has none. */
+const movedClients = (r: Report) =>
+  !!r.at.decided && !r.practice && (!r.drill || r.targets.some((t) => !/^(vantage|nameserver)\//.test(t)))
+
+/** Reports whether a real failover found its targets out of the answers, so that its times are only those of its steps. */
+const leftBefore = (r: Report) => !!r.real && !r.nodes?.length
 
 /** A row of the picture that leads a report. Its bar runs from the previous event to its own. */
 export interface Stage {
