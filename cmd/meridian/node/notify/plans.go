@@ -76,9 +76,13 @@ func awaitedApproval(r *policy.Drill) *policy.DrillStepRun {
 // addApprovals makes each awaited approval a part of the critical problems of the run's services. Their pages are then
 // updated once, and no page is opened.
 func addApprovals(s *policy.State, problems []paging.Problem) {
+	if !slices.ContainsFunc(problems, func(v paging.Problem) bool { return isCritical(v.Notice) }) {
+		return
+	}
+
 	for _, r := range s.Drills.Refs {
 		st := awaitedApproval(r)
-		if st == nil || len(problems) == 0 {
+		if st == nil {
 			continue
 		}
 
