@@ -18,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -122,7 +123,7 @@ func (sw *Switcher) callWebhook(ctx context.Context, s *policy.State, pool *poli
 			Control string `json:"control"`
 			Actor   string `json:"actor,omitempty"`
 			Reason  string `json:"reason,omitempty"`
-		}{pool.Name, h.From, h.To, h.Control, c.Actor, c.Reason})
+		}{pool.Name, h.From, h.To, h.Control, wording.Actor(s, c.Actor), c.Reason})
 	}
 
 	code, err := sw.CallOnce(ctx, call)
