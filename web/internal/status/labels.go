@@ -103,8 +103,9 @@ type Group struct {
 	drained   probeCount
 	held      string // what drains them; a real failover counts before others
 
-	simulated, reallyDown int // in a simulated outage, and those among them whose probes fail too
-	forcedUp              int // although they are down
+	simulated int // in a simulated outage
+	dead      int // not drained, and their probes fail
+	forcedUp  int // although they are dead
 }
 
 // Add adds an endpoint to a group.
@@ -125,12 +126,13 @@ func (l *Labeler) Add(g *Group, h *policy.EndpointHealth) {
 	}
 
 	dead := h.Probed == string(toneDown)
+	if dead {
+		g.dead++
+	}
+
 	for _, id := range h.Controls {
 		switch c := l.view.State.Controls.Ref(id); {
 		case c == nil:
-		case wording.IsSimulated(c) && dead:
-			g.simulated++
-			g.reallyDown++
 		case wording.IsSimulated(c):
 			g.simulated++
 		case c.Action == policy.ForceUp && dead:
@@ -154,12 +156,14 @@ func (g *Group) Label(state api.EndpointState) *api.StateLabel {
 		label.Text, label.Tone = "partly down, and "+g.held, toneDegraded
 	case n.down > 0:
 		label.Text += fmt.Sprintf(", with %d of %d down and %s", n.down, g.all, g.held)
-	case g.reallyDown > 0:
+	case g.simulated > 0 && g.dead > 0:
 		label.Text += ", and in a simulated outage"
 	case g.simulated > 0:
 		label.Text += " (simulated outage)"
 	case g.forcedUp > 0 && g.forcedUp == g.all:
 		label.Text, label.Tone = "down, but forced up", toneDown
+	case g.forcedUp > 0:
+		label.Text += fmt.Sprintf(", with %d of %d down but forced up", g.forcedUp, g.all)
 	case n.all == 0:
 		return nil
 	}
