@@ -95,9 +95,12 @@ func (p *problem) addCause(cause monitor.Cause, text string, wrongName bool) {
 		p.Next = "Check it, and then let its clients return"
 		p.Command = "meridian resume " + policy.EndpointPath(p.sample) + " --reason repaired"
 	case text == passesAgain:
-		p.Next = "Wait; clients return by themselves. To see the probes"
+		p.Next = awaitReturn
 	}
 }
+
+// awaitReturn is the advice for a server that passes its probes again.
+const awaitReturn = "Wait; clients return by themselves. To see the probes"
 
 // Why an endpoint is down although its probes pass.
 const (

@@ -58,7 +58,7 @@ func addUndos(problems []problem, s *policy.State, now time.Time) {
 	suspects := assess.SuspectsIn(s)
 	for i := range problems {
 		p := &problems[i]
-		if p.held || p.Since.IsZero() || (p.Kind != string(assess.Down) && p.Kind != "outage") {
+		if p.held || p.Since.IsZero() || (p.Kind != string(assess.Down) && !p.probed) {
 			continue
 		}
 

@@ -55,7 +55,7 @@ func addFailovers(problems []problem, s *policy.State) {
 		}
 
 		for i := range problems {
-			if p := &problems[i]; covered[p.sample] && strings.Contains(p.Next, "clients return by themselves") {
+			if p := &problems[i]; covered[p.sample] && (p.Next == assess.Down.Kind().Next || p.Next == awaitReturn) {
 				p.Next = failoverSummary(r) + ". Once it has drained these servers, clients return only when you undrain them. To follow it"
 				p.Command, p.Manual = "meridian failover show "+r.ID, "/docs/operate/failover#return-the-clients"
 			}

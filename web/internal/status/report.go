@@ -59,6 +59,7 @@ type problem struct {
 	sample string    // an endpoint whose probes tell the cause
 	domain string    // why endpoints that pass their probes count as down with it
 	held   bool      // lifting a control would end it
+	probed bool      // it is an outage that passing probes would end
 	began  time.Time // of the first service's outage, if Since cannot speak for all
 }
 

@@ -88,6 +88,7 @@ func (v *survey) describeOutage(o *assess.Outage, p *problem) {
 		p.Cause = errors
 	}
 
+	p.probed = true
 	if family := v.failedFamily(o); family != "" {
 		p.Summary += " over " + family
 	}
