@@ -57,6 +57,9 @@ func guessAt(cmd *cobra.Command, args []string) *guess {
 		return nil
 	}
 	if group := singularGroup(cmd.Root(), words); group != "" {
+		if verbs[words[1]] != read {
+			return &guess{advice: adviceFor(words[:2], group+" "+words[1], "")}
+		}
 		return &guess{args: slices.Concat([]string{group}, words[1:], rest)}
 	}
 

@@ -21,7 +21,7 @@ func TestGuessedReadsPrintWhatTheCommandDoes(t *testing.T) {
 		"get drills": "drill list", "get users": "user list", "get receivers": "notify list", "get tokens": "token list",
 		"drain list": "get drains", "drains": "get drains", "force ls": "get controls", "load list": "get loads",
 		"get incidents": "incidents", "incidents list": "incidents", "failover plans": "drill plans",
-		"region list": "get regions", "pools": "get pools", "zones export example.com": "zone export example.com",
+		"region list": "get regions", "pools": "get pools", "tokens list": "token list",
 		"ls": "service list", "show us-east": "describe region/us-east", "describe pool web-eu": "describe pool/web-eu",
 	} {
 		got, code := runLine(t, addr, guessed, "")
@@ -48,6 +48,7 @@ func TestGuessedChangesOnlyNameTheCommand(t *testing.T) {
 		"delete pool web-eu --yes":             "meridian delete pool/web-eu",
 		"rm pool/web-eu --yes":                 "meridian delete pool/web-eu",
 		"drain cancel us-east --reason r":      "meridian undrain us-east",
+		"zones delete example.com --yes":       "meridian zone delete",
 		"source delete x":                      "meridian source forget x",
 		"user remove":                          "needs exactly one NAME",
 		"zone craete":                          `unknown command "craete"`,
