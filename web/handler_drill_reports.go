@@ -121,7 +121,7 @@ func renderConclusion(c drill.Conclusion) *api.ReportConclusion {
 func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Report {
 	out := api.Report{
 		Id: v.ID, Kind: api.ReportKind(v.Kind), Title: v.Title, Drill: v.Drill, Plan: v.Plan, Targets: v.Targets, Result: v.Result, Code: v.Code, Problem: s.displayRun(v.Problem), Actor: v.Actor, ActorName: s.actorName(v.Actor),
-		Reason: v.Reason, Missing: v.Missing, Summary: v.Summary, Incidents: v.Incidents,
+		Reason: v.Reason, Missing: v.Missing, Summary: datedSummary(v), Incidents: v.Incidents,
 		Practice: practice, Met: v.Met, Cut: v.Cut, Steps: s.renderSteps(v.Steps), Checks: s.renderChecks(v.Checks), Timeline: s.renderNotes(v.Timeline),
 		At: api.ReportTimes{Decided: clockTime(v.At.Decided), Committed: clockTime(v.At.Committed), Published: clockTime(v.At.Published), Closed: clockTime(v.At.Closed), Restored: clockTime(v.At.Restored),
 			Recovered: clockTime(v.At.Recovered), Ended: clockTime(v.At.Ended), First: clockTime(v.At.First)},
@@ -213,6 +213,14 @@ func isPractice(state *policy.State, v *policy.EvacuationReport) bool {
 	return run.Practice || slices.ContainsFunc(v.Steps, func(st policy.DrillStepRun) bool { return st.State == policy.StepPracticed })
 }
 
+// datedSummary returns a report's summary. That of a real failover describes its drains, which may have ended since.
+func datedSummary(v *policy.EvacuationReport) []string {
+	if !v.Real || len(v.Summary) == 0 {
+		return v.Summary
+	}
+	return slices.Concat([]string{"When the run ended: " + v.Summary[0]}, v.Summary[1:])
+}
+
 // reportForDisplay returns a copy of a report that has names in place of token IDs, and marks a practice run.
 func (s *server) reportForDisplay(state *policy.State, v policy.EvacuationReport) *policy.EvacuationReport {
 	if isPractice(state, &v) {
@@ -220,6 +228,7 @@ func (s *server) reportForDisplay(state *policy.State, v policy.EvacuationReport
 	}
 
 	v.Actor, v.Problem = s.displayName(v.Actor), s.displayRun(v.Problem)
+	v.Summary = datedSummary(&v)
 	v.Checks = slices.Clone(v.Checks)
 	v.Steps = slices.Clone(v.Steps)
 	v.Timeline = slices.Clone(v.Timeline)
