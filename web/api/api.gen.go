@@ -7751,6 +7751,11 @@ type Report struct {
 	// Code Why the run did not succeed.
 	Code string `json:"code,omitempty,omitzero"`
 
+	// Conclusion What a report says before its evidence, in words that may change between releases. Lists of reports omit it.
+	//
+	// Examples: {"result":{"text":"Done: new connections moved in 31s.","tone":"up"}}
+	Conclusion *ReportConclusion `json:"conclusion,omitempty,omitzero"`
+
 	// Cut The report was truncated to fit 64 KiB.
 	Cut bool `json:"cut,omitempty,omitzero"`
 
@@ -7845,6 +7850,38 @@ type Report struct {
 
 // ReportKind The kind of report.
 type ReportKind string
+
+// ReportConclusion What a report says before its evidence, in words that may change between releases. Lists of reports omit it.
+//
+// Examples: {"result":{"text":"Done: new connections moved in 31s.","tone":"up"}}
+type ReportConclusion struct {
+	// Result A sentence of a report's conclusion.
+	//
+	// Examples: {"text":"Done: new connections moved in 31s.","tone":"up"}
+	Result ReportFinding `json:"result"`
+
+	// Traffic A sentence of a report's conclusion.
+	//
+	// Examples: {"text":"Done: new connections moved in 31s.","tone":"up"}
+	Traffic *ReportFinding `json:"traffic,omitempty,omitzero"`
+
+	// Unchecked What the run could not see.
+	Unchecked []string `json:"unchecked,omitempty,omitzero"`
+
+	// Warnings What the result does not cover.
+	Warnings []string `json:"warnings,omitempty,omitzero"`
+}
+
+// ReportFinding A sentence of a report's conclusion.
+//
+// Examples: {"text":"Done: new connections moved in 31s.","tone":"up"}
+type ReportFinding struct {
+	// Text The sentence.
+	Text string `json:"text"`
+
+	// Tone A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	Tone EndpointState `json:"tone"`
+}
 
 // ReportList Reports.
 //
