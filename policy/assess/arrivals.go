@@ -91,3 +91,14 @@ func (a *Assessment) AddMoves(to *Arrivals, target, service string) (moved bool)
 	}
 	return moved
 }
+
+// MovedTo returns the sites that have the clients of a service because a pool or region fails, in no particular order.
+// It leaves out sites that are down too.
+func (a *Assessment) MovedTo(p Place, service string) (sites []snapshot.Site) {
+	var to Arrivals
+	a.AddMoves(&to, p.Target, service)
+	for site := range to.shares {
+		sites = append(sites, site)
+	}
+	return sites
+}

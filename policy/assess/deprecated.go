@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // Overloads returns the findings with the code Overloaded.
@@ -51,17 +50,4 @@ func (v *Nameservers) ZonesOnOneNode() map[string][]string {
 		}
 	}
 	return zones
-}
-
-// MovedTo returns the sites that have the clients of a service because a pool or region fails, in no particular order.
-// It leaves out sites that are down too.
-//
-// Deprecated: Use [Assessment.AddMoves].
-func (a *Assessment) MovedTo(p Place, service string) (sites []snapshot.Site) {
-	var to Arrivals
-	a.AddMoves(&to, p.Target, service)
-	for site := range to.shares {
-		sites = append(sites, site)
-	}
-	return sites
 }

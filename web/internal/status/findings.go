@@ -80,8 +80,10 @@ func (v *survey) newProblem(f assess.Finding) problem {
 		Services: f.Services[:min(len(f.Services), maxNames)], ServiceCount: len(f.Services),
 	}}
 	p.addRemedy(v.servers, k, f.Target)
-	if c, ok := v.snap.State.Controls.Get(strings.TrimPrefix(f.Target, "control/")); ok && f.Code == assess.ControlRefused {
-		p.Command = wording.EndCommand(&c)
+	if f.Code == assess.ControlRefused {
+		if c := v.snap.State.Controls.Ref(strings.TrimPrefix(f.Target, "control/")); c != nil {
+			p.Command = wording.EndCommand(c)
+		}
 	}
 	if region, ok := strings.CutPrefix(f.Target, "region/"); ok {
 		p.Region = region
