@@ -1,6 +1,7 @@
 import { QueryClient } from '@tanstack/react-query'
 
 import { onLoggedOut } from '../api/client'
+import { keepErrors } from '../api/errors'
 import { isTransient } from '../api/problem'
 
 /** All that was read, by path and parameters. */
@@ -13,4 +14,5 @@ export const cache = new QueryClient({
     },
   },
 })
+keepErrors(cache.getQueryCache())
 onLoggedOut(() => void cache.invalidateQueries({ queryKey: ['/session'] }))
