@@ -16,6 +16,7 @@ import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
 import { Time, parseDuration, span } from '../../shared/Time'
+import { useSeen } from '../../shared/useSeen'
 import { Waiting } from '../../shared/Waiting'
 import { EditLink } from '../edit/EditLink'
 import { RunningNow } from './Clock'
@@ -120,9 +121,10 @@ function Start({ plan, refused, assume }: { plan: Plan; refused?: string; assume
 
 function Remove({ got }: { got: Got<Plan> }) {
   const navigate = useNavigate()
-  const remove = useWrite((reason: string) => write('delete', '/drill-plans/{name}', { params: { path: { name: got.body.name } } }, { etag: got.etag, reason }))
+  const [seen, remember] = useSeen(got.etag)
+  const remove = useWrite((reason: string) => write('delete', '/drill-plans/{name}', { params: { path: { name: got.body.name } } }, { etag: seen, reason }))
   return (
-    <ConfirmAction label="Delete" title={`Delete the plan ${got.body.name}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/drill-plans/${got.body.name}`, reason: why }, cli: `delete ${shell(`drill-plan/${got.body.name}`)}${because(why)}` })} needs="editor" run={async (reason) => { await remove.mutateAsync(reason); void navigate({ to: '/drills' }) }}>
+    <ConfirmAction label="Delete" title={`Delete the plan ${got.body.name}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/drill-plans/${got.body.name}`, reason: why }, cli: `delete ${shell(`drill-plan/${got.body.name}`)}${because(why)}` })} needs="editor" onOpen={remember} run={async (reason) => { await remove.mutateAsync(reason); void navigate({ to: '/drills' }) }}>
       <Stack gap={4}><Text size="sm">{got.body.schedule && `The drill will no longer run on its schedule (${scheduleText(got.body.schedule.cron)}). `}If this drill is running now, that run continues. Past reports are kept. No clients move.</Text></Stack>
     </ConfirmAction>
   )

@@ -5,6 +5,7 @@ import { type Schemas, write } from '../../api/client'
 import { useWrite } from '../../api/queries'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { because, shell } from '../../shared/CopyAs'
+import { useSeen } from '../../shared/useSeen'
 import { type Dnssec, algorithms, denials } from './signing'
 
 interface Props {
@@ -43,8 +44,9 @@ export function Sign({ status, etag }: Props) {
   const { zone, state } = status
   const [chosen, setChosen] = useState<Partial<Schemas['SigningPolicy']>>({})
   const body = { ...status.policy, ...chosen, name: zone } as Schemas['SigningPolicy']
+  const [seen, remember] = useSeen(etag)
   const sign = useWrite((reason: string) =>
-    write('put', '/zones/{zone}/dnssec', { params: { path: { zone } }, body }, { etag, reason }),
+    write('put', '/zones/{zone}/dnssec', { params: { path: { zone } }, body }, { etag: seen, reason }),
   )
   const flags = Object.entries(chosen)
     .map(([flag, value]) => ` --${flag} ${value as string}`)
@@ -60,7 +62,10 @@ export function Sign({ status, etag }: Props) {
       danger={false}
       button={fresh ? { variant: 'filled' } : undefined}
       run={sign.mutateAsync}
-      onOpen={() => setChosen({})}
+      onOpen={() => {
+        setChosen({})
+        remember()
+      }}
       does={(reason) => ({
         curl: { method: 'PUT', path: `/zones/${zone}/dnssec`, body, reason },
         cli: `zone sign ${shell(zone)}${flags}${because(reason)}`,
@@ -100,8 +105,9 @@ export function Roll({ status, etag }: Props) {
   const { zone, state } = status
   const [role, setRole] = useState<'zsk' | 'ksk'>('zsk')
   const body = isSplit(status) ? { role } : {}
+  const [seen, remember] = useSeen(etag)
   const roll = useWrite((reason: string) =>
-    write('post', '/zones/{zone}/dnssec/rollovers', { params: { path: { zone } }, body }, { etag, reason }),
+    write('post', '/zones/{zone}/dnssec/rollovers', { params: { path: { zone } }, body }, { etag: seen, reason }),
   )
   return (
     <ConfirmAction
@@ -111,6 +117,7 @@ export function Roll({ status, etag }: Props) {
       reason="optional"
       danger={false}
       run={roll.mutateAsync}
+      onOpen={remember}
       refused={
         state === 'secure' || state === 'waiting-for-ds' ? undefined : `Wait until the zone has finished ${state}.`
       }
@@ -139,8 +146,9 @@ export function Roll({ status, etag }: Props) {
 
 /** Ends the wait for delegated servers that fail or cannot be checked. */
 export function OverrideWait({ status: { zone, waiting }, etag }: Props) {
+  const [seen, remember] = useSeen(etag)
   const override = useWrite((reason: string) =>
-    write('post', '/zones/{zone}/dnssec/override', { params: { path: { zone } } }, { etag, reason }),
+    write('post', '/zones/{zone}/dnssec/override', { params: { path: { zone } } }, { etag: seen, reason }),
   )
   return (
     <ConfirmAction
@@ -149,6 +157,7 @@ export function OverrideWait({ status: { zone, waiting }, etag }: Props) {
       needs="admin"
       type={zone}
       run={override.mutateAsync}
+      onOpen={remember}
       does={(reason) => ({
         curl: { method: 'POST', path: `/zones/${zone}/dnssec/override`, reason },
         cli: `zone override-wait ${shell(zone)}${because(reason)}`,
@@ -169,8 +178,9 @@ export function OverrideWait({ status: { zone, waiting }, etag }: Props) {
 }
 
 export function Unsign({ status: { zone }, etag }: Props) {
+  const [seen, remember] = useSeen(etag)
   const unsign = useWrite((reason: string) =>
-    write('delete', '/zones/{zone}/dnssec', { params: { path: { zone } } }, { etag, reason }),
+    write('delete', '/zones/{zone}/dnssec', { params: { path: { zone } } }, { etag: seen, reason }),
   )
   return (
     <ConfirmAction
@@ -179,6 +189,7 @@ export function Unsign({ status: { zone }, etag }: Props) {
       needs="editor"
       type={zone}
       run={unsign.mutateAsync}
+      onOpen={remember}
       does={(reason) => ({
         curl: { method: 'DELETE', path: `/zones/${zone}/dnssec`, reason },
         cli: `zone unsign ${shell(zone)}${because(reason)}`,

@@ -15,6 +15,7 @@ import { Guarded } from '../../shared/Guarded'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { Go } from '../../shared/Go'
+import { useSeen } from '../../shared/useSeen'
 import { readable } from '../../shared/idn'
 import { Loaded, Page } from '../../shared/Page'
 import { EditRRset } from './EditRRset'
@@ -43,7 +44,8 @@ export default function Zone() {
   const save = useMutation({ mutationFn: () => saveZone(zone) })
   const etag = records.data?.etag
   const steered = useMemo(() => (services ?? []).flatMap((s) => s.names ?? [serviceName(s)]).filter((n) => n.toLowerCase() === zone.toLowerCase() || n.toLowerCase().endsWith(`.${zone.toLowerCase()}`)), [services, zone])
-  const remove = useWrite((reason: string) => write('delete', '/zones/{zone}', { params: { path: { zone } } } as never, { etag, reason }))
+  const [seen, remember] = useSeen(etag)
+  const remove = useWrite((reason: string) => write('delete', '/zones/{zone}', { params: { path: { zone } } } as never, { etag: seen, reason }))
   const writtenSoa = records.data?.items.find((r) => r.type === 'SOA')?.records[0]
   const servedSoa = writtenSoa && summary?.serial !== undefined ? withSerial(writtenSoa, summary.serial) : undefined
   const go = (b: Browse, replace = false) => void navigate({ search: b, replace })
@@ -64,7 +66,7 @@ export default function Zone() {
           <Button size="compact-sm" variant="default" component={Link} to={`/zones/${zone}/dnssec`}>DNSSEC</Button>
           <Button size="compact-sm" variant="default" component={Link} to={`/zones/${zone}/delegation`}>Delegation</Button>
           <Button size="compact-sm" variant="default" loading={save.isPending} onClick={() => save.mutate()}>Export</Button>
-          <ConfirmAction label="Delete" title={`Delete the zone ${zone}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/zones/${zone}`, reason: why }, cli: `zone delete ${shell(zone)}${because(why)}` })} needs="editor" type={zone} refused={steered.length > 0 ? `Services still use this zone: ${steered.slice(0, 5).join(', ')}${steered.length > 5 ? ' and more' : ''}. Delete or move them first.` : undefined}
+          <ConfirmAction label="Delete" title={`Delete the zone ${zone}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/zones/${zone}`, reason: why }, cli: `zone delete ${shell(zone)}${because(why)}` })} needs="editor" onOpen={remember} type={zone} refused={steered.length > 0 ? `Services still use this zone: ${steered.slice(0, 5).join(', ')}${steered.length > 5 ? ' and more' : ''}. Delete or move them first.` : undefined}
             run={async (reason) => { await remove.mutateAsync(reason); await navigate({ to: '/zones', search: {} }) }}>
             <Text size="sm">This deletes all {summary?.records.toLocaleString('en')} records. Nodes will return REFUSED for names in this zone. You can undo this from the change history.</Text>
           </ConfirmAction>
@@ -134,9 +136,10 @@ function Filters({ zone, search, go }: { zone: string; search: Browse; go: (b: B
 }
 
 function Remove({ zone, of, etag, saved }: { zone: string; of: RRset; etag?: string; saved: (result: Written) => void }) {
-  const remove = useWrite((reason: string) => write('delete', '/zones/{zone}/rrsets/{name}/{type}', { params: { path: { zone, name: of.name, type: of.type } } } as never, { etag, reason }))
+  const [seen, remember] = useSeen(etag)
+  const remove = useWrite((reason: string) => write('delete', '/zones/{zone}/rrsets/{name}/{type}', { params: { path: { zone, name: of.name, type: of.type } } } as never, { etag: seen, reason }))
   return (
-    <ConfirmAction label="Delete" title={`Delete ${of.name} ${of.type}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/zones/${zone}/rrsets/${encodeURIComponent(of.name)}/${of.type}`, reason: why }, cli: `zone unset ${shell(zone)} ${shell(of.name)} ${of.type}${because(why)}` })} needs="editor" reason="optional" button={{ size: 'compact-xs' }} run={async (reason) => saved((await remove.mutateAsync(reason)).body)}>
+    <ConfirmAction label="Delete" title={`Delete ${of.name} ${of.type}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/zones/${zone}/rrsets/${encodeURIComponent(of.name)}/${of.type}`, reason: why }, cli: `zone unset ${shell(zone)} ${shell(of.name)} ${of.type}${because(why)}` })} needs="editor" onOpen={remember} reason="optional" button={{ size: 'compact-xs' }} run={async (reason) => saved((await remove.mutateAsync(reason)).body)}>
       <Text size="sm">These records will be deleted. Resolvers may cache them for another {of.ttl} s.</Text>
       <Text size="sm" className="mono" style={{ whiteSpace: 'pre-line', overflowWrap: 'anywhere' }}>{of.records.slice(0, 10).join('\n')}{of.records.length > 10 ? `\nand ${of.records.length - 10} more` : ''}</Text>
     </ConfirmAction>
