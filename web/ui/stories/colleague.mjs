@@ -30,5 +30,48 @@ export default {
       await readAfter('DELETE', `/tokens/${token.id}`)
       assert.equal(await box.getByLabel('Issuer').inputValue(), 'https://login.example.com')
     })
+
+    const savePlan = (region) =>
+      s.put('PUT', '/drill-plans/moving', { name: 'moving', steps: [{ name: 'out', drain: [`region/${region}`] }] })
+    const submit = (box) => box.locator('button[type=submit]')
+
+    await s.step('a failover whose plan changes under its dialog must be read again', async () => {
+      await savePlan('us-east')
+      await s.go(page, '/drills/plans/moving')
+      const box = await s.open(page, 'Fail over')
+      await box.getByLabel('Reason').fill('fire')
+      await s.sees(box.getByText('region/us-east').first())
+      await submit(box).click({ trial: true })
+
+      await savePlan('eu-central')
+      await s.sees(box.getByRole('alert', { name: 'This has changed' }))
+      assert.ok(await submit(box).isDisabled())
+      await s.look(page, 'changed')
+
+      await box.getByLabel('I have read the steps').check()
+      await submit(box).click({ trial: true })
+      await box.getByRole('button', { name: 'Cancel' }).click()
+      await s.gone(box)
+    })
+
+    await s.step('a preview that fails does not prevent a failover', async () => {
+      await page.route('**/moving/failover', (route) => route.fulfill({ status: 404 }))
+      const box = await s.open(page, 'Fail over')
+      await submit(box).click({ trial: true })
+      await box.getByRole('button', { name: 'Cancel' }).click()
+      await s.gone(box)
+    })
+
+    await s.step('a plan that changes under the dialog is not deleted', async () => {
+      const box = await s.open(page, 'Delete')
+      await box.getByLabel('Reason').fill('unused')
+      await savePlan('ap-southeast')
+      await s.sees(page.locator('main').getByText('region/ap-southeast').first())
+      await submit(box).click()
+      await s.sees(box.getByText('Someone changed this'))
+
+      await s.go(page, '/')
+      await s.put('DELETE', '/drill-plans/moving')
+    })
   },
 }

@@ -176,6 +176,7 @@ export function Approve({ run }: { run: Drill }) {
   const me = useSession().data?.body.actor ?? ''
   const params = { path: { id: run.id } }
   const approve = useWrite((reason: string) => write('post', '/drills/{id}/approve', { params }, { reason }))
+  const [ready, setReady] = useState(false)
   const step = run.steps.find((s) => s.kind === 'approval' && s.state === 'running')
   if (!step) return null
 
@@ -189,13 +190,14 @@ export function Approve({ run }: { run: Drill }) {
       button={{ variant: 'filled' }}
       refused={involved ? 'You started or approved this run, so someone else must approve it.' : undefined}
       does={(why) => ({ cli: `failover approve ${run.id}${because(why)}` })}
+      incomplete={!ready}
       run={(reason) => approve.mutateAsync(reason)}
     >
       <Text size="sm">
         This is not a drill. It goes on once it has enough approvals, and has {step.approvedBy?.length ?? 0} of{' '}
         {step.approvals}. These steps follow:
       </Text>
-      <FailoverOutlook plan={run.plan.name} run={run.id} />
+      <FailoverOutlook plan={run.plan.name} run={run} setReady={setReady} />
     </ConfirmAction>
   )
 }

@@ -14,6 +14,7 @@ import { FailoverOutlook } from './FailoverOutlook'
 export function StartFailover({ plan }: { plan: string }) {
   const navigate = useNavigate()
   const [override, setOverride] = useState<string[]>([])
+  const [ready, setReady] = useState(false)
   const body = { plan, real: true }
   const start = useWrite((reason: string) => write('post', '/drills', { body }, { reason, override }))
 
@@ -33,12 +34,13 @@ export function StartFailover({ plan }: { plan: string }) {
         curl: override.length > 0 ? undefined : { method: 'POST', path: '/drills', body, reason: why },
         cli: `failover start ${shell(plan)}${flags('override', ...override)}${because(why)}`,
       })}
+      incomplete={!ready}
       run={run}
     >
       <Alert color="red" variant="light" title="This is a real failover">
         Its drains stay until you undrain, even if you abort the run.
       </Alert>
-      <FailoverOutlook plan={plan}>
+      <FailoverOutlook plan={plan} setReady={setReady}>
         {(rules) => <OverrideRules error={start.error} foreseen={rules} chosen={override} set={setOverride} />}
       </FailoverOutlook>
     </ConfirmAction>
