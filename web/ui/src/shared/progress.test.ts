@@ -37,6 +37,7 @@ test.each<[Partial<Control>, string]>([
   [{ covers: { count: 1, endpoints: [], sharedWith: ['endpoint api/a'] } }, 'Drained in 0:52'],
   [{ covers: { count: 0, endpoints: [] }, window: closed }, 'Not safe to power off'],
   [{ phase: 'ramping', kept: 50, ramp, window: served }, 'Keep it running for about 3:11'],
+  [{ phase: 'ramping', kept: 50, ramp, window: served, failover: 'd281' }, 'Drained in about 3:11'],
   [{ phase: 'paused', kept: 50, ramp }, 'Ramp paused'],
   [{ phase: 'returning', window: closed }, 'Traffic is returning'],
   [{ phase: 'planned', startsAt: at(600) }, 'Starts in 10:00'],

@@ -83,14 +83,15 @@ function outage(c: Control, [first = '', ...others]: string[]): Progress {
   const detail = `${first.replace(/^s/, 'S')}.${others.length > 0 ? ' Other services are affected too.' : ''}`
   return {
     state: c.gaveWay ? 'degraded' : 'down',
-    text: drains(c) ? 'Not safe to power off' : 'A service is down',
+    text: drains(c) && !c.failover ? 'Not safe to power off' : 'A service is down',
     detail,
   }
 }
 
-/** A drain says nothing about powering off while its addresses stay in use elsewhere. */
+/** A drain says nothing about powering off if it is a real failover's, or while its addresses stay in use elsewhere. */
 function withSharing(c: Control, now: number): Progress {
   if (c.target.startsWith('service/')) return drainProgress(c, now, 'Drained for this service')
+  if (c.failover) return drainProgress(c, now, 'Drained')
   const shared = c.covers?.sharedWith
   if (!shared?.length || blocker(c)) return drainProgress(c, now, safe)
   const { text } = c.verdict?.stillAnswering?.length
