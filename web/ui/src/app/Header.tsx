@@ -8,13 +8,13 @@ import IconSun from '@tabler/icons-react/dist/esm/icons/IconSun.mjs'
 import IconAuto from '@tabler/icons-react/dist/esm/icons/IconSunMoon.mjs'
 import IconUser from '@tabler/icons-react/dist/esm/icons/IconUserCircle.mjs'
 import IconClose from '@tabler/icons-react/dist/esm/icons/IconX.mjs'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQueryClient } from '@tanstack/react-query'
 import { Link, useNavigate } from '@tanstack/react-router'
 
 import { write } from '../api/client'
 import { useFreshness } from '../api/freshness'
 import { useCluster, useSession, useOutOfDate } from '../api/guard'
-import { statusQuery } from '../pages/overview/ask'
+import { useAssessment } from '../pages/overview/useAssessment'
 import { Actor } from '../shared/Actor'
 import { MenuButton } from '../shared/MenuButton'
 import type { Item } from '../shared/MenuOpened'
@@ -42,15 +42,12 @@ export function Header({ menu, toggle, help, goTo }: { menu: boolean; toggle: ()
   )
 }
 
-/** The overview's state. Changes refresh it, so the poll is only for what time alone brings, such as a certificate's end. */
+/** The overview's state. */
 function UsersState() {
-  const status = useQuery({ ...statusQuery, refetchInterval: 30_000, select: ({ body: { tone, headline, services } }) => ({ tone, headline, services }) })
-  const outOfDate = useOutOfDate()
-  const { paused } = useFreshness()
-  const stale = outOfDate || paused || status.isError
-  const { state, text } = summarize(status.data, stale)
+  const { status, stale } = useAssessment()
+  const { state, text } = summarize(status, stale)
   return (
-    <Link to="/" className="usersstate" data-state={state} title={stale ? undefined : status.data?.headline}>
+    <Link to="/" className="usersstate" data-state={state} title={stale ? undefined : status?.headline}>
       <StateIcon state={state} size={11} />
       <b>{text}</b>
     </Link>

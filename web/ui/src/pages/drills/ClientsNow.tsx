@@ -1,21 +1,24 @@
 import { Group, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 
+import { get } from '../../api/queries'
 import { Go } from '../../shared/Go'
 import { StateIcon, StatusBadge } from '../../shared/Status'
-import { statusQuery } from '../overview/ask'
+import { useAssessment } from '../overview/useAssessment'
 import { doneResult } from './failoverResult'
 import { phaseOf } from './words'
 
-/** The node's present assessment, or undefined if it cannot be read. */
-export function useAssessment() {
-  const status = useQuery(statusQuery)
-  return status.isError ? undefined : status.data?.body
+/** How a real failover that is done stands. Today's health reflects on it only while its drains are in force. */
+export function useDoneResult(id: string): ReturnType<typeof doneResult> {
+  const { status, stale } = useAssessment()
+  const inForce = useQuery(get('/controls')).data?.body.items.some((control) => control.failover === id)
+
+  return inForce ? doneResult(stale ? undefined : status) : { state: 'unknown' }
 }
 
 /** The phase of a real failover. Having run all its steps is no good news while a service is down. */
-export function FailoverPhase({ phase, size }: { phase: string; size?: 'sm' | 'md' }) {
-  const { state, trouble } = doneResult(useAssessment())
+export function FailoverPhase({ id, phase, size }: { id: string; phase: string; size?: 'sm' | 'md' }) {
+  const { state, trouble } = useDoneResult(id)
   if (phase !== 'done') return <StatusBadge {...phaseOf(phase)} size={size} />
 
   return <StatusBadge state={state} word={state === 'down' ? `done; ${trouble}` : 'done'} size={size} />
@@ -23,7 +26,8 @@ export function FailoverPhase({ phase, size }: { phase: string; size?: 'sm' | 'm
 
 /** What clients get now, in the words of the overview. */
 export function ClientsNow() {
-  const status = useAssessment()
+  const assessment = useAssessment()
+  const status = assessment.stale ? undefined : assessment.status
 
   return (
     <Group gap="xs" wrap="nowrap" align="baseline">

@@ -10,12 +10,11 @@ import { Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { Time } from '../../shared/Time'
 import { Advice } from './Advice'
-import { ClientsNow, FailoverPhase, useAssessment } from './ClientsNow'
+import { ClientsNow, FailoverPhase, useDoneResult } from './ClientsNow'
 import { Countdown } from './Clock'
 import css from './Drills.module.css'
 import { PlanName } from './EditPlan'
 import { Abort, Approve, AwaitedApproval, PausedStep, Skip, StalledStep } from './FailoverActions'
-import { doneResult } from './failoverResult'
 import { Bypass, RunChecks } from './RunChecks'
 import { Notes, Steps } from './Steps'
 import type { Drill } from './words'
@@ -30,7 +29,7 @@ export function FailoverRun({ run }: { run: Drill }) {
   return (
     <Page
       title={`Real failover: ${run.plan.title || run.plan.name}`}
-      status={<FailoverPhase phase={run.phase} size="md" />}
+      status={<FailoverPhase id={run.id} phase={run.phase} size="md" />}
       manual="failover"
       lead={run.reason}
       actions={
@@ -115,7 +114,7 @@ function Outcome({ run }: { run: Drill }) {
   const controls = useQuery(get('/controls')).data?.body.items ?? []
   const targets = controls.filter((c) => run.drains?.includes(c.id)).map((c) => c.target)
   const drains = controls.filter((c) => c.action === 'drain' && !c.local && targets.includes(c.target))
-  const { state, trouble } = doneResult(useAssessment())
+  const { state, trouble } = useDoneResult(run.id)
 
   const done = run.phase === 'done'
   const doneTitle = trouble ? `Failover ${run.id} has run its steps, but ${trouble}` : 'Failover complete'

@@ -27,7 +27,7 @@ export function Failovers({ plan, open }: { plan?: string; open?: boolean }) {
                 <Go to="/drills/$id" params={{ id: run.id }} className="mono">
                   {run.id}
                 </Go>
-                <FailoverPhase phase={run.phase} />
+                <FailoverPhase id={run.id} phase={run.phase} />
                 <Text size="sm">
                   {run.plan.name}: {run.reason}
                 </Text>

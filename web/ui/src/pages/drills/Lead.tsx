@@ -16,7 +16,7 @@ const conclude = (report: Report): NonNullable<Report['conclusion']> =>
 
 /** The badge beside the title of a report, in the colour of its result. */
 export function LeadBadge({ report }: { report: Report }) {
-  if (report.real) return <FailoverPhase phase={report.result} size="md" />
+  if (report.real) return <FailoverPhase id={report.id} phase={report.result} size="md" />
   if (report.practice) return <Result phase={report.result} practice size="md" />
 
   const word = hadOutage(report) ? 'outage' : resultOf(report.result, report.met).word

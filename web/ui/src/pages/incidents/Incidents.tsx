@@ -48,7 +48,7 @@ const columns: Column<Report>[] = [
     sort: (r) => r.result,
     text: (r) => r.result,
     cell: (r) => {
-      if (r.real) return <FailoverPhase phase={r.result} />
+      if (r.real) return <FailoverPhase id={r.id} phase={r.result} />
       return r.code === 'outage' ? <StatusBadge state="down" word="outage" /> : <Result phase={r.result} met={r.met} />
     },
   },
