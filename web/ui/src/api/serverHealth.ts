@@ -4,7 +4,7 @@ import { useMemo } from 'react'
 import type { Schemas } from './client'
 import { get } from './queries'
 import { type Server, noServers, serverList, useServers } from './servers'
-import type { Standing } from './standing'
+import { type Standing, working } from './standing'
 
 export type ServerHealth = Schemas['ServerSummary']
 
@@ -48,7 +48,12 @@ export function useServerCounts(standings: Map<string, Standing>): Map<string, S
     return new Map(
       [...standings].map(([region, s]) => [
         region,
-        { ...s, servers: oneEach ? { all: s.all, up: s.count.up + s.drainedUp } : counts(byRegion.get(region)) },
+        {
+          ...s,
+          servers: oneEach
+            ? { all: working(s).all, up: working(s).up - s.count.degraded }
+            : counts(byRegion.get(region)),
+        },
       ]),
     )
   }, [standings, list, oneEach])

@@ -11,6 +11,7 @@ export interface Standing {
   state: State
   label?: Label // the node's words, where the state would hide something
   drainedUp: number // the drained ones that pass their probes
+  drainedUnknown: number // the drained ones that are not measured
   up: number // including the degraded ones
   all: number
   count: Record<State, number>
@@ -53,7 +54,8 @@ export function standing(groups: readonly PoolHealth[], field: StateField = 'sta
   const since = groups.map((g) => g.since ?? '').sort().at(-1)
   const regions = [...new Set(groups.map((g) => g.region).filter(Boolean))].sort()
   const drainedUp = groups.reduce((sum, g) => sum + (g.label?.drainedUp ?? 0), 0)
-  return { label: labelOf(groups, field), drainedUp, state: merged(groups.map((g) => g[field] ?? g.state ?? 'unknown')), up: count.up + count.degraded, all: total(count), count, unchecked, regions, since: since || undefined }
+  const drainedDown = groups.reduce((sum, g) => sum + (g.label?.drainedDown ?? 0), 0)
+  return { label: labelOf(groups, field), drainedUp, drainedUnknown: count.drained - drainedUp - drainedDown, state: merged(groups.map((g) => g[field] ?? g.state ?? 'unknown')), up: count.up + count.degraded, all: total(count), count, unchecked, regions, since: since || undefined }
 }
 
 /** The word for a standing where its state would mislead: nothing checks these endpoints. */
@@ -90,9 +92,20 @@ export function sinceOf(e: EndpointHealth): string | undefined {
   return e.state === 'degraded' && unreliable ? new Date(unreliable / 1e6).toISOString() : e.degradedSince ?? e.since
 }
 
+/** How many work, whether drained or not. `all` leaves out the drained ones that are not measured. */
+export const working = (s: Standing) => ({ up: s.up + s.drainedUp, all: s.all - s.drainedUnknown })
+
+/** The share of those that work, to sort by. It is -1 if there are none to count. */
+export function workingShare(s?: Standing): number {
+  const { up, all } = s ? working(s) : { up: 0, all: 0 }
+  return all > 0 ? up / all : -1
+}
+
 /** "2/3 up", or "1/3 degraded" if that is all that is wrong, because degraded endpoints count as up. */
-export function ratioText({ up: serving, drainedUp, all, count: { degraded } }: Standing): string {
-  const up = serving + drainedUp
+export function ratioText(s: Standing): string {
+  const { up, all } = working(s)
+  const { degraded } = s.count
+  if (all === 0 && s.all > 0) return 'not measured'
   return up === all && degraded > 0 ? `${degraded}/${all} degraded` : `${up.toLocaleString('en')}/${all.toLocaleString('en')} up`
 }
 

@@ -3,7 +3,7 @@ import { useMediaQuery } from '@mantine/hooks'
 import { memo, useMemo, useState } from 'react'
 
 import type { Schemas } from '../../api/client'
-import { type Standing, labelWord, standingWord, toneOf, unmonitoredWord } from '../../api/standing'
+import { type Standing, labelWord, standingWord, toneOf, unmonitoredWord, workingShare } from '../../api/standing'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { DrainOrLift } from '../../shared/Drain'
 import { colors } from '../../shared/map/colors'
@@ -49,7 +49,7 @@ export const Regions = memo(function Regions({ rows, loads }: { rows: RegionRow[
       cell: (r) => <Group gap={8} wrap="nowrap" component="span" display="inline-flex"><i className="swatch" style={r.share > 0 || loads ? { background: r.color } : { border: '1px solid var(--m-line)' }} /><Go to="/health" search={{ q: r.region.name }} size="sm" fw={600} className="mono">{r.region.name}</Go></Group> },
     { key: 'state', title: 'State', width: `minmax(${moving ? 176 : 136}px, ${worded ? 1.6 : 1}fr)`, wrap: true, sort: (r) => (r.standing ? urgency[toneOf(r.standing)] : 9), cell: (r) => <RegionState row={r} /> },
     { key: 'since', title: 'Since', width: '132px', cell: (r) => sinceOf(r) && <Time at={sinceOf(r)} /> },
-    { key: 'endpoints', title: 'Servers up', width: '96px', align: 'right', sort: (r) => (r.standing ? (r.standing.up + r.standing.drainedUp) / r.standing.all : -1), cell: (r) => r.standing?.servers && isMeasured(r.standing) ? <span className="num">{r.standing.servers.up}/{r.standing.servers.all}</span> : '' },
+    { key: 'endpoints', title: 'Servers up', width: '96px', align: 'right', sort: (r) => workingShare(r.standing), cell: (r) => r.standing?.servers && isMeasured(r.standing) ? <span className="num">{r.standing.servers.up}/{r.standing.servers.all}</span> : '' },
     { key: 'share', title: loads ? 'Load' : 'Clients', width: loads ? '132px' : many ? '112px' : 'minmax(120px, 1fr)', sort: (r) => -r.share,
       cell: (r) => <Group gap={8} wrap="nowrap"><span className={loads ? 'num' : 'num sharecell'}>{r.shareText}</span>{!many && !loads && <span className="bar-track sharebar" aria-hidden="true"><i style={{ width: `${r.share * 100}%`, background: r.color }} /></span>}</Group> },
     { key: 'provider', title: 'Provider', width: 'minmax(70px, .9fr)', sort: (r) => r.region.provider ?? '', cell: (r) => <span title={r.region.provider}>{r.region.provider}</span> },

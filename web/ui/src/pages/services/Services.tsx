@@ -2,7 +2,7 @@ import { SegmentedControl, Text } from '@mantine/core'
 import { getRouteApi } from '@tanstack/react-router'
 import { useMemo } from 'react'
 
-import { unmonitoredWord } from '../../api/standing'
+import { unmonitoredWord, working, workingShare } from '../../api/standing'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { EmptyState } from '../../shared/EmptyState'
 import { CopyAs } from '../../shared/CopyAs'
@@ -26,7 +26,7 @@ const columns: Column<ServiceRow>[] = [
   { key: 'name', title: 'Service', width: 'minmax(180px, 2fr)', sort: (r) => r.name, text: (r) => [r.name, readable(r.name), ...(r.service.names ?? [])].join(' '),
     cell: (r) => <><Go to="/services/$name" params={{ name: r.name }} size="sm" fw={600} className="mono">{r.name}</Go><Readable name={r.name} />{(r.service.names?.length ?? 0) > 1 && <Text span size="xs" c="dimmed"> and {r.service.names!.length - (r.service.name ? 0 : 1)} more names</Text>}</> },
   { key: 'state', title: 'State', width: '184px', sort: (r) => urgency[r.standing.state], cell: (r) => <StatusBadge state={r.standing.sign ?? r.standing.state} word={r.standing.word} /> },
-  { key: 'health', title: 'Servers up', width: '116px', align: 'right', sort: (r) => (r.standing.all ? (r.standing.up + r.standing.drainedUp) / r.standing.all : -1), cell: (r) => !unmonitoredWord(r.standing) && <Ratio good={r.standing.up + r.standing.drainedUp} all={r.standing.all} state={r.standing.state} /> },
+  { key: 'health', title: 'Servers up', width: '116px', align: 'right', sort: (r) => workingShare(r.standing), cell: (r) => !unmonitoredWord(r.standing) && working(r.standing).all > 0 && <Ratio good={working(r.standing).up} all={working(r.standing).all} state={r.standing.state} /> },
   { key: 'since', title: 'Since', width: '128px', cell: (r) => r.standing.since ? <Time at={r.standing.since} /> : '' },
   { key: 'steer', title: 'Steering', width: 'minmax(160px, 2.3fr)', long: true, sort: (r) => summary(r.service.steer), text: (r) => `${summary(r.service.steer)} ${r.pools.join(' ')}`, cell: (r) => <Steering of={r.service} /> },
   { key: 'regions', title: 'Regions', width: 'minmax(120px, 1.4fr)', wrap: true, text: (r) => r.standing.regions.join(' '), sort: (r) => r.standing.regions.length, cell: (r) => <span style={{ color: 'var(--m-dim)' }} title={r.standing.regions.join(', ')}>{r.standing.regions.length > 3 ? `${r.standing.regions.length} regions` : r.standing.regions.join(', ')}</span> },
