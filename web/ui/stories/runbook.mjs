@@ -20,7 +20,7 @@ export default {
     })
     await s.step('a step has steps at once with each other', async () => {
       await page.getByRole('button', { name: 'Add parallel step' }).click()
-      await page.getByRole('menuitem', { name: 'TTL window', exact: true }).click()
+      await page.getByRole('menuitem', { name: 'Cache expiry', exact: true }).click()
       await page.getByRole('button', { name: 'Add parallel step' }).click()
       await page.getByRole('menuitem', { name: 'Wait', exact: true }).click()
       await s.sees(page.getByRole('list', { name: 'Creates' }))
@@ -37,7 +37,7 @@ export default {
       await s.sees(page.getByText('3-step plan'))
       await s.gone(page.getByText(/runbook/i))
       const { body } = await s.put('GET', '/drill-plans/away')
-      const want = [{ name: 'drain', drain: ['region/eu-central'] }, { name: 'wait', wait: '5s' }, { name: 'in-parallel', parallel: [{ name: 'ttl-window', window: true }, { name: 'wait-2', wait: '5m' }] }]
+      const want = [{ name: 'drain', drain: ['region/eu-central'] }, { name: 'wait', wait: '5s' }, { name: 'in-parallel', parallel: [{ name: 'cache-expiry', window: true }, { name: 'wait-2', wait: '5m' }] }]
       const got = JSON.parse(JSON.stringify(body.steps))
       if (JSON.stringify(got.map((x) => x.name)) !== JSON.stringify(want.map((x) => x.name)) || got[0].drain[0] !== 'region/eu-central' || got[2].parallel.length !== 2) throw new Error(JSON.stringify(body.steps))
     })

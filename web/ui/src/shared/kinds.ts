@@ -45,8 +45,8 @@ const phrases: Record<string, string> = {
   'dnssec.step': 'DNSSEC advanced for %',
   'certificate.claim': 'ordered a certificate',
   'certificate.finish': 'finished a certificate order',
-  'control.put': 'set an override on %',
-  'control.delete': 'lifted an override on %',
+  'control.put': 'set a drain, share or forced state on %',
+  'control.delete': 'ended a drain, share or forced state on %',
   'control.expire': 'drains advanced or expired',
   'revision.rollback': 'rolled back @',
   'state.restore': 'restored a backup',
@@ -138,7 +138,7 @@ export function changeText({ kind, object, objectName, action, target, scheduled
   if (summary && /^(drill|failover)\./.test(kind)) return summary
   if (summary) return edits.test(kind) ? plainSummary(summary) : `${did(kind)}: ${plainSummary(summary)}`
   if (scheduled && target && kind === 'control.put')
-    return `scheduled ${action === 'drain' ? 'a drain' : 'an override'} for ${pastTarget(target)}`
+    return `scheduled ${action === 'drain' || action === 'share' ? `a ${action}` : 'a forced state'} for ${pastTarget(target)}`
   const control = controlPhrases[`${kind} ${action}`]
   if (control && target) return control.replace('@', () => pastTarget(target))
   const phrase = phrases[kind] ?? `${kind} @`

@@ -2,6 +2,7 @@ import { Group, Stack, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 
 import type { Schemas } from '../../api/client'
+import { isSimulated } from '../../api/controls'
 import { get } from '../../api/queries'
 import { Actor } from '../../shared/Actor'
 import { Go } from '../../shared/Go'
@@ -65,7 +66,7 @@ export function ControlWindow({ id }: { id: string }) {
   return (
     <Stack gap={6}>
       <Group justify="space-between" gap="xs">
-        <Text size="sm"><b className="mono">{c.target}</b> <Text span size="xs" c="dimmed"><Go to="/controls/$id" params={{ id: c.id }} size="xs" className="underlined">{c.action === 'force-down' ? 'simulated outage' : c.action}</Go></Text></Text>
+        <Text size="sm"><b className="mono">{c.target}</b> <Text span size="xs" c="dimmed"><Go to="/controls/$id" params={{ id: c.id }} size="xs" className="underlined">{isSimulated(c) ? 'simulated outage' : c.action}</Go></Text></Text>
         <StatusBadge state={windowState[w.state]} word={windowWord[w.state]} />
       </Group>
       <ul className={css.checks}>

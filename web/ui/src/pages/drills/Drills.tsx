@@ -21,7 +21,7 @@ import { Failovers } from './Failovers'
 import { reportsQuery, runsQuery, trendQuery } from './history'
 import { Recovery, Result, recoveryOf } from './Result'
 import { Trend } from './Trend'
-import { type Drill, type Plan, type Report, planText, scheduleText, trend } from './words'
+import { type Drill, type Plan, type Report, listedPhase, planText, scheduleText, trend } from './words'
 
 const route = getRouteApi('/app/drills')
 
@@ -32,7 +32,7 @@ const plans: Column<PlanRow>[] = [
   { key: 'name', title: 'Plan', width: 'minmax(130px, 1fr)', sort: (r) => r.plan.name, text: (r) => `${r.plan.name} ${r.plan.title ?? ''}`, cell: (r) => <Go to="/drills/plans/$name" params={{ name: r.plan.name }} fw={600} className="mono">{r.plan.name}</Go> },
   { key: 'what', title: 'Scenario', width: 'minmax(180px, 2fr)', text: (r) => planText(r.plan), cell: (r) => <span title={r.plan.title}>{planText(r.plan)}{r.plan.practice && <Text span size="xs" c="dimmed"> practice only</Text>}</span> },
   { key: 'when', title: 'Schedule', width: 'minmax(130px, 1.1fr)', sort: (r) => r.plan.schedule?.cron ?? '', cell: (r) => r.plan.schedule ? scheduleText(r.plan.schedule.cron) : <Text span size="sm" c="dimmed">on demand</Text> },
-  { key: 'last', title: 'Last drill', width: 'minmax(240px, 1.3fr)', cell: (r) => r.last ? <Group gap="0 8px" align="baseline" display="inline-flex"><Result phase={r.last.phase === 'draining' && r.plan.simulate ? 'simulating' : r.last.phase} met={r.report?.drill === r.last.id ? r.report.met : undefined} practice={r.last.practice} unmeasured={r.last.targetResult === 'not-measured'} /><Go to="/drills/$id" params={{ id: r.last.id }} size="xs"><Time at={r.last.startedAt ?? r.last.createdAt} /></Go></Group> : r.known && <Text span size="sm" c="dimmed">never</Text> },
+  { key: 'last', title: 'Last drill', width: 'minmax(240px, 1.3fr)', cell: (r) => r.last ? <Group gap="0 8px" align="baseline" display="inline-flex"><Result phase={listedPhase(r.last)} met={r.report?.drill === r.last.id ? r.report.met : undefined} practice={r.last.practice} unmeasured={r.last.targetResult === 'not-measured'} /><Go to="/drills/$id" params={{ id: r.last.id }} size="xs"><Time at={r.last.startedAt ?? r.last.createdAt} /></Go></Group> : r.known && <Text span size="sm" c="dimmed">never</Text> },
   { key: 'rto', title: 'Recovery', width: '210px', align: 'right', cell: (r) => <Recovery achieved={r.report?.achieved} rto={r.report ? r.report.rto : r.plan.rto} met={r.report?.met} /> },
   { key: 'edit', title: '', width: '56px', align: 'right', cell: (r) => <Go to="/edit/$kind/$name" params={{ kind: 'drill-plan', name: r.plan.name }} aria-label={`Edit ${r.plan.name}`}>Edit</Go> },
 ]

@@ -28,7 +28,7 @@ import { Result } from './Result'
 import { StartFailover } from './StartFailover'
 import { Checks, Steps } from './Steps'
 import { Trend } from './Trend'
-import { type Plan, assumptions, phaseOf, planText, rampText, recoveryText, scheduleText, shownPhase, trend } from './words'
+import { type Plan, assumptions, listedPhase, phaseOf, planText, rampText, recoveryText, scheduleText, shownPhase, trend } from './words'
 
 const route = getRouteApi('/app/drills/plans/$name')
 
@@ -95,7 +95,7 @@ function Shown({ got }: { got: Got<Plan> }) {
         <div><Panel title="Runs" note={runs?.more ? <Go to="/drills" search={{ plan: plan.name }} size="xs" className="underlined">All runs</Go> : String(mine.length)}>
           {mine.length === 0 ? <Text size="sm" c="dimmed">This plan has had no drill yet. Try a practice run, which checks whether the drill could start and shows when each step would happen. A practice run changes nothing.</Text> : (
             <ul className="plainlist">{mine.map((d) => (
-              <li key={d.id} className="change"><Group gap="xs"><Go to="/drills/$id" params={{ id: d.id }} className="mono">{d.id}</Go><Result phase={d.phase === 'draining' && plan.simulate ? 'simulating' : d.phase} practice={d.practice} unmeasured={d.targetResult === 'not-measured'} met={reports?.find((r) => r.drill === d.id)?.met} /><Text size="xs" c="dimmed">{[d.code, d.reason || (d.due && 'scheduled'), actorText(d.actor, d.actorName)].filter(Boolean).join(' · ')}</Text></Group><Text size="xs" c="dimmed"><Time at={d.startedAt ?? d.createdAt} /></Text></li>
+              <li key={d.id} className="change"><Group gap="xs"><Go to="/drills/$id" params={{ id: d.id }} className="mono">{d.id}</Go><Result phase={listedPhase(d)} practice={d.practice} unmeasured={d.targetResult === 'not-measured'} met={reports?.find((r) => r.drill === d.id)?.met} /><Text size="xs" c="dimmed">{[d.code, d.reason || (d.due && 'scheduled'), actorText(d.actor, d.actorName)].filter(Boolean).join(' · ')}</Text></Group><Text size="xs" c="dimmed"><Time at={d.startedAt ?? d.createdAt} /></Text></li>
             ))}</ul>
           )}
         </Panel></div>

@@ -1,5 +1,5 @@
 import { parseDuration } from '../../shared/Time'
-import { type Report, isSimulated, recoveryText } from './words'
+import { type Report, simulatesOutage, recoveryText } from './words'
 
 /** Reports whether some clients had nowhere to go during an automatic failover. */
 export const hadOutage = (r: Report) => r.code === 'outage' || !!r.timeline?.some((n) => n.phase === 'outage')
@@ -24,7 +24,7 @@ export interface Stage {
 
 function originName(r: Report): string {
   if (!r.drill) return r.at.first ? 'First failed probe' : 'Noticed'
-  return r.at.first || isSimulated(r.steps ?? []) ? 'Simulated outage began' : 'Drain began'
+  return r.at.first || simulatesOutage(r.steps ?? []) ? 'Simulated outage began' : 'Drain began'
 }
 
 function eventsOf(r: Report): Stage[] {

@@ -36,13 +36,19 @@ export const phaseOf = (phase: string) => phases[phase] ?? { word: phase, state:
 export const takesOut = ['drain', 'outage', 'force-down', 'ignore-vantage', 'silence-node']
 
 /** Reports whether the first of some steps that takes anything out of service only simulates its outage. */
-export const isSimulated = (steps: readonly StepRun[]) => (steps.find((s) => takesOut.includes(s.kind))?.kind ?? 'drain') !== 'drain'
+export const simulatesOutage = (steps: readonly StepRun[]) => (steps.find((s) => takesOut.includes(s.kind))?.kind ?? 'drain') !== 'drain'
 
 /** The phase to show: the API has a simulated outage in the phase of a drain. `text` is an entry of the timeline; without one, the running step decides. */
 export function shownPhase(phase: string, steps: readonly StepRun[], text?: string): string {
   if (phase !== 'draining') return phase
   const step = steps.find((s) => (text ? s.name === text.split(/:? /)[0] : s.state === 'running' && s.phase === phase))
-  return isSimulated(step ? [step] : steps) ? 'simulating' : phase
+  return simulatesOutage(step ? [step] : steps) ? 'simulating' : phase
+}
+
+/** Like `shownPhase`, for a run in a list, which comes without its steps. */
+export function listedPhase({ phase, plan }: Drill): string {
+  const simulates = plan.simulate || (plan.steps && !assumptions(plan)[0]?.startsWith('drain:'))
+  return phase === 'draining' && simulates ? 'simulating' : phase
 }
 
 /** How a run ended. Practice proves nothing about recovery, so it is neutral. */

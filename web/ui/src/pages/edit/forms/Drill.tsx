@@ -64,7 +64,7 @@ function scenario(c: Choices): VariantSpec {
         start: (o) => simulate(o, { outage: chosen(o) }),
       },
       {
-        label: 'Instant outage',
+        label: 'Simulated outage, noticed at once',
         help: 'Simulates an outage that is noticed at once, without waiting for health checks.',
         fields: [targets('simulate/down', c)],
         is: has('simulate/down'),

@@ -117,7 +117,7 @@ export const stepKinds = (c: Choices, restorable: string[] = []): StepKind[] => 
   },
   {
     key: 'forceDown',
-    label: 'Instant outage',
+    label: 'Simulated outage, noticed at once',
     help: 'Simulates an outage that is noticed at once, without waiting for health checks.',
     start: [],
     fields: [targets('forceDown', c)],
@@ -136,7 +136,7 @@ export const stepKinds = (c: Choices, restorable: string[] = []): StepKind[] => 
     start: '',
     fields: [node('silenceNode', c)],
   },
-  { key: 'window', label: 'TTL window', help: 'Waits until cached answers expire.', start: true },
+  { key: 'window', label: 'Cache expiry', help: 'Waits until cached answers expire.', start: true },
   {
     key: 'untilBelow',
     label: 'Traffic has left',
