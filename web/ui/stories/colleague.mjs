@@ -16,7 +16,7 @@ export default {
     await equalsReloaded(s, page, await s.login())
 
     await s.step('a form keeps what was typed, although its page is read again', async () => {
-      await s.go(page, '/access?tab=sso')
+      await s.go(page, '/access?tab=sign-on')
       const box = await s.open(page, 'Set up')
       await box.getByLabel('Issuer').fill('https://login.example.com')
 
@@ -72,6 +72,15 @@ export default {
 
       await s.go(page, '/')
       await s.put('DELETE', '/drill-plans/moving')
+    })
+
+    await s.step('the page follows an older node by its events, and may write', async () => {
+      await page.route('**/events?changes=true', (route) => route.fulfill({ status: 400 }))
+      await s.go(page, '/drills')
+      await s.sees(page.getByRole('link', { name: 'leave-us-east' }).first())
+      await savePlan('us-east')
+      await page.getByRole('link', { name: 'moving' }).first().click()
+      await s.confirm(page, 'Delete', { reason: 'unused' })
     })
   },
 }

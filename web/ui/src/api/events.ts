@@ -73,11 +73,14 @@ export function listen(qc: QueryClient): () => void {
     const dead = new AbortController()
     let watch = setTimeout(() => dead.abort(), silence)
     try {
-      const res = await fetch('/api/v1/events?changes=true', {
+      const open = (query: string) => fetch(`/api/v1/events${query}`, {
         credentials: 'same-origin',
         headers: last ? { 'Last-Event-ID': last } : {},
         signal: AbortSignal.any([stop.signal, dead.signal]),
       })
+      let res = await open('?changes=true')
+      const olderNode = res.status === 400 // it has no notices of changes, so every event stands for one
+      if (olderNode) res = await open('')
       if (!res.ok || !res.body) return res.status
       if (live.state === 'lost') { // it may be another node, or another run of it
         forgetRevisions()
@@ -102,7 +105,9 @@ export function listen(qc: QueryClient): () => void {
           last = m.id ?? last
           const ev = JSON.parse(m.data) as LiveEvent
           fresh.set(idOf(ev), ev)
-          if (m.event === 'window' && serverTime(Date.now()) - Date.parse(ev.at) < performance.now() + clockError) again.changed(mayShowWindows)
+          if (serverTime(Date.now()) - Date.parse(ev.at) >= performance.now() + clockError) continue
+          if (m.event === 'window') again.changed(mayShowWindows)
+          else if (olderNode) again.changed()
         }
         if (fresh.size > 0) set({ events: [...[...fresh.values()].reverse(), ...live.events.filter((e) => !fresh.has(idOf(e)))].slice(0, 200) })
       }
