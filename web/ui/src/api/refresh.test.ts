@@ -1,7 +1,7 @@
 import { QueryClient, QueryObserver, focusManager } from '@tanstack/react-query'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 
-import { refresher, seldom } from './refresh'
+import { costly, refresher, seldom } from './refresh'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date', 'performance'] }))
 afterEach(() => {
@@ -72,6 +72,20 @@ test('in a flood each query has its own pace, and ends with the last change', as
 
   await pass(31_000)
   expect([quick, slow, outside].map((query) => query.current())).toEqual([true, true, true])
+})
+
+test('the slower a read is, the rarer a flood makes it', async () => {
+  const page = openPage()
+  const huge = page.show('huge', () => 20_000)
+  const small = page.show('small', () => 10, { meta: costly(10_000) })
+  const large = page.show('large', () => 300, { meta: costly(10_000) })
+  const stalled = page.show('stalled', (read) => (read === 2 ? 30_000 : 10))
+  await page.flood(120_000)
+
+  expect(huge.reads()).toBeLessThanOrEqual(2)
+  expect(small.reads()).toBeGreaterThan(80)
+  expect(large.reads()).toBeLessThanOrEqual(12)
+  expect(stalled.reads()).toBeGreaterThan(60)
 })
 
 test('a read that began before a change is followed by another, even if its page was left', async () => {

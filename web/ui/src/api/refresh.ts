@@ -5,8 +5,8 @@ import { isTransient } from './problem'
 
 const gather = 250 // so that a burst of changes causes one read
 const shortestRest = 1_000
-const longestRest = 10_000
-const restPerWork = 3 // so a slow read keeps the node busy for a quarter of the time
+const restPerWork = 5 // so a slow read keeps the node busy for a sixth of the time
+const retryAfter = 10_000
 const patience = 60_000 // no response takes longer: the node ends it
 
 interface Refresher {
@@ -16,6 +16,18 @@ interface Refresher {
 
 /** For a query that makes the node ask other servers, so that changes repeat it only now and then. */
 export const seldom = { rest: 30_000 }
+
+/**
+ * For a forecast or a dry run, whose cost grows with the installation. It follows a small one closely. In a large one,
+ * changes repeat it once in a `period`, or after ten times its duration if that is longer.
+ */
+export const costly = (period: number) => ({ period })
+
+/** How long a query rests after a read that took `work`. */
+function restOf({ meta }: Query, work: number): number {
+  const earned = meta?.period ? Math.max(10 * work, Math.min(50 * work, Number(meta.period))) : restPerWork * work
+  return Math.max(earned, Number(meta?.rest ?? shortestRest))
+}
 
 /** Reads all that is on screen again at once, as after the user's own write. */
 export function refreshAll(client: QueryClient): Promise<void> {
@@ -32,6 +44,7 @@ export function refresher(client: QueryClient): Refresher {
   const due = new Set<Query>() // changed since their last read began
   const began = new WeakMap<Query, number>()
   const notBefore = new WeakMap<Query, number>()
+  const took = new WeakMap<Query, number>()
   const started = performance.now()
   let timer: ReturnType<typeof setTimeout> | undefined
 
@@ -68,13 +81,14 @@ export function refresher(client: QueryClient): Refresher {
     }
 
     if (action.type === 'success' || action.type === 'error') {
-      const rest = Math.min(restPerWork * (now - (began.get(query) ?? now)), longestRest)
-      notBefore.set(query, now + Math.max(rest, Number(query.meta?.rest ?? shortestRest)))
+      const work = now - (began.get(query) ?? now)
+      notBefore.set(query, now + restOf(query, Math.min(work, took.get(query) ?? work))) // one stall is not a cost
+      took.set(query, work)
       if (due.has(query)) query.invalidate() // the response may be older than the change
     }
 
     if (action.type === 'error' && query.state.data !== undefined && isTransient(action.error)) {
-      notBefore.set(query, now + longestRest)
+      notBefore.set(query, now + retryAfter)
       due.add(query)
       wake()
     }

@@ -16,11 +16,12 @@ interface ConfirmProps extends Confirmation {
   needs: Rank
   refused?: string // why a dry run or a safety rule forbids it: the button is disabled and says so
   onOpen?: () => void // to begin the dry run
+  onClose?: () => void // to end it
   button?: ButtonProps
 }
 
 /** A button for what has consequences: it asks first, saying what will move, and is disabled with the reason when it may not be. */
-export function ConfirmAction({ onOpen, button, ...asked }: ConfirmProps) {
+export function ConfirmAction({ onOpen, onClose, button, ...asked }: ConfirmProps) {
   const [opened, setOpened] = useState<boolean>() // undefined: it never was, and its box is not loaded
   const whyNot = useWhyNot(asked.needs)
   const forbidden = whyNot ?? asked.refused
@@ -35,7 +36,7 @@ export function ConfirmAction({ onOpen, button, ...asked }: ConfirmProps) {
         <Button size="compact-sm" variant="default" aria-label={inRow ? (asked.title.startsWith(asked.label) ? '' : `${asked.label}: `) + asked.title.replace(/\?$/, '') : undefined} {...button} data-disabled={forbidden ? true : undefined} aria-disabled={!!forbidden}
           onClick={(e) => { if (forbidden) e.preventDefault(); else { onOpen?.(); setOpened(true) } }}>{asked.label}</Button>
       </Guarded>
-      {opened !== undefined && <RowName value={undefined}><Box {...asked} opened={opened} close={() => setOpened(false)} forbidden={forbidden} /></RowName>}
+      {opened !== undefined && <RowName value={undefined}><Box {...asked} opened={opened} close={() => { onClose?.(); setOpened(false) }} forbidden={forbidden} /></RowName>}
     </>
   )
 }

@@ -6,6 +6,7 @@ import { useRef } from 'react'
 import type { Schemas } from '../../api/client'
 import { openDrafts } from '../../api/lists'
 import { get } from '../../api/queries'
+import { costly } from '../../api/refresh'
 import { DrainOrLift } from '../../shared/Drain'
 import { Unmonitored } from '../../shared/Effect'
 import { EmptyState } from '../../shared/EmptyState'
@@ -157,6 +158,7 @@ export default function Capacity() {
     ...get('/capacity', { params: { query: { at, assume, draft } } }),
     retry: false,
     refetchInterval: 10_000,
+    meta: costly(10_000),
   })
   const regions = useQuery(get('/regions')).data?.body.items ?? []
   const drafts = useQuery(openDrafts).data?.body.items.map((d) => d.id) ?? []

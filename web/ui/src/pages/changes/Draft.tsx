@@ -6,6 +6,7 @@ import { useRef, useState } from 'react'
 import { type Got, type Schemas, read, write } from '../../api/client'
 import { useSession } from '../../api/guard'
 import { get, useWrite } from '../../api/queries'
+import { costly } from '../../api/refresh'
 import { Actor, actorText } from '../../shared/Actor'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { because, CopyAs, shell } from '../../shared/CopyAs'
@@ -32,8 +33,9 @@ export default function DraftPage() {
   const q = useQuery({
     ...get('/drafts/{id}', init),
     queryFn: ({ signal }) => { const from = Date.now(); return read('/drafts/{id}', init, signal).finally(() => { took.current = Date.now() - from }) },
-    // No event tells of reviews. To work out a draft of hundreds of services takes a node long: it is not kept busy by who looks on.
-    refetchInterval: (s) => (s.state.data?.body.draft.state !== 'open' ? false : Math.max(s.state.data.body.draft.canary?.state === 'running' ? 3000 : 8000, 10 * took.current)),
+    meta: costly(8_000),
+    // A canary's figures are not in the state. A draft of hundreds of services takes a node long to work out.
+    refetchInterval: (s) => s.state.data?.body.draft.canary?.state === 'running' && Math.max(3000, 10 * took.current),
   })
   if (!q.data) return <Page title={`Draft ${id}`}><Loaded of={q} lines={8}>{() => null}</Loaded></Page>
   return <Shown got={q.data} />

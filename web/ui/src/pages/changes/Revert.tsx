@@ -4,8 +4,9 @@ import { useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
 
 import { type Schemas, write } from '../../api/client'
-import { problemOf } from '../../api/problem'
+import { isTransient, problemOf } from '../../api/problem'
 import { useWrite } from '../../api/queries'
+import { costly } from '../../api/refresh'
 import { writeAsSeen } from '../../api/seen'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { type Copyable, because } from '../../shared/CopyAs'
@@ -29,6 +30,7 @@ function useRevert(action: 'undo' | 'rollback', revision: number, current?: numb
     enabled: opened,
     retry: false,
     gcTime: 0,
+    meta: costly(15_000),
     queryFn: reread,
   })
   const apply = useWrite(async (reason: string) => {
@@ -44,10 +46,21 @@ function useRevert(action: 'undo' | 'rollback', revision: number, current?: numb
     cli: `${action} ${revision}${force ? ' --force' : ''}${because(reason)}`,
   })
   let refused: string | undefined
-  if (plan.error) refused = plan.error.message.replace(/^./, (letter) => letter.toUpperCase())
+  if (plan.error && (opened || !isTransient(plan.error)))
+    refused = plan.error.message.replace(/^./, (letter) => letter.toUpperCase())
   else if (opened && !preview) refused = 'Loading the preview…'
   else if (preview && !preview.changes?.length) refused = 'This would change nothing.'
-  return { preview, error: plan.error, apply, does, refused, force, setForce, open: () => setOpened(true) }
+  return {
+    preview,
+    error: plan.error,
+    apply,
+    does,
+    refused,
+    force,
+    setForce,
+    open: () => setOpened(true),
+    close: () => setOpened(false),
+  }
 }
 
 type Revert = ReturnType<typeof useRevert>
@@ -110,6 +123,7 @@ export function Undo({ revision, current }: { revision: Schemas['Revision']; cur
     reason: 'optional',
     danger: false,
     button: { variant: 'filled' },
+    onClose: undo.close,
   } as const
   if (needsReview(undo.error) || needsReview(undo.apply.error)) {
     return (
@@ -171,6 +185,7 @@ export function Rollback({
       run={rollback.apply.mutateAsync}
       does={rollback.does}
       onOpen={rollback.open}
+      onClose={rollback.close}
     >
       <Text size="sm">
         This reverts <b>every change after revision {to}</b> to the configuration and zones. The rollback is checked

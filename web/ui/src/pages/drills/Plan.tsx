@@ -6,6 +6,7 @@ import { useMemo, useState } from 'react'
 import { type Got, write } from '../../api/client'
 import { runningDrills } from '../../api/lists'
 import { get, useWrite } from '../../api/queries'
+import { costly } from '../../api/refresh'
 import { actorText } from '../../shared/Actor'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { applies, because, CopyAs, shell } from '../../shared/CopyAs'
@@ -46,7 +47,7 @@ function Shown({ got }: { got: Got<Plan> }) {
   const plan = got.body
   const { service } = route.useSearch()
   const navigate = route.useNavigate()
-  const preflight = useQuery({ ...get('/drill-plans/{name}/preflight', { params: { path: { name: plan.name } } }), retry: false, refetchInterval: 15_000 })
+  const preflight = useQuery({ ...get('/drill-plans/{name}/preflight', { params: { path: { name: plan.name } } }), retry: false, refetchInterval: 15_000, meta: costly(15_000) })
   const runs = useQuery(runsQuery({ plan: plan.name, limit: 12 })).data?.body
   const reports = useQuery(trendQuery(plan.name)).data?.body.items
   const mine = runs?.items ?? []

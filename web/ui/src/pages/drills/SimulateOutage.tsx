@@ -6,6 +6,7 @@ import { useState } from 'react'
 
 import { write } from '../../api/client'
 import { get, useWrite } from '../../api/queries'
+import { costly } from '../../api/refresh'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { because, shell } from '../../shared/CopyAs'
 import { ErrorBox } from '../../shared/ErrorBox'
@@ -72,7 +73,12 @@ export function SimulateOutage({ target, button }: { target: string; button?: Bu
 
 /** Shows the checks that warn or fail, and the others on request. */
 function Preflight({ target, rto }: { target: string; rto: string }) {
-  const query = useQuery({ ...preflightOf(target, rto), refetchOnMount: 'always', refetchInterval: 15_000 })
+  const query = useQuery({
+    ...preflightOf(target, rto),
+    refetchOnMount: 'always',
+    refetchInterval: 15_000,
+    meta: costly(15_000),
+  })
   if (query.error) return <ErrorBox error={query.error} retry={() => void query.refetch()} />
   if (!query.data) return <Waiting height={80} />
 

@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 
 import { type Schemas, write } from '../../api/client'
 import { problemOf } from '../../api/problem'
+import { costly } from '../../api/refresh'
 import { type Issue, type Part, issuesOf } from './model/changes'
 
 export interface Plan {
@@ -21,6 +22,7 @@ export function usePlan(parts: Part[], enabled: boolean): Plan {
     queryKey: ['/config', 'plan', asked],
     enabled: enabled && asked !== '',
     gcTime: 0,
+    meta: costly(15_000),
     placeholderData: (old) => old,
     queryFn: async ({ signal }) => {
       const sent = JSON.parse(asked) as Part[]

@@ -5,6 +5,7 @@ import { useState } from 'react'
 
 import type { Schemas } from '../../api/client'
 import { get } from '../../api/queries'
+import { costly } from '../../api/refresh'
 import { Go } from '../../shared/Go'
 import { Loaded } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
@@ -121,6 +122,7 @@ export function Availability({ name }: { name: string }) {
   const query = useQuery({
     ...get('/services/{name}/availability', { params: { path: { name }, query: { month } } }),
     refetchInterval: 120_000,
+    meta: costly(120_000),
   })
   const from = dateOf(query.data?.body.days[0])
   const to = dateOf(query.data?.body.days.at(-1))

@@ -6,6 +6,7 @@ import { useState } from 'react'
 import { type Got, type Schemas, write } from '../../../api/client'
 import { problemOf } from '../../../api/problem'
 import { useWrite } from '../../../api/queries'
+import { costly } from '../../../api/refresh'
 import { writeAsSeen } from '../../../api/seen'
 import { forField } from '../../edit/model/changes'
 import { tryChecks } from '../../edit/trial'
@@ -103,6 +104,7 @@ export function useEdit(outline: Outline | undefined, done: () => void) {
     queryKey: ['/config', 'edit', asked],
     enabled: asked !== '' && !save.isPending,
     gcTime: 0,
+    meta: costly(15_000),
     staleTime: 0,
     retry: (count, error) => count < 2 && [0, 412, 429, 503].includes(problemOf(error).status),
     queryFn: ({ signal }) => previewOf(asked, signal),
