@@ -15,6 +15,7 @@ export function useSession() {
   return useQuery(sessionQuery)
 }
 
+// Together with the header's poll of the status, an idle page makes under 20 requests a minute.
 export const clusterQuery = { ...get('/cluster'), refetchInterval: 3_500, retry: 1 } as const
 
 /** The cluster as this node sees it, never older than a few seconds. */

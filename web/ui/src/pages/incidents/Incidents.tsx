@@ -77,7 +77,6 @@ export default function Incidents() {
   const reports = useQuery({
     ...get('/reports', { params: { query: { kind: 'failover', brief: true, limit } } }),
     placeholderData: (old) => old,
-    refetchInterval: 10_000, // no event announces a failover's report
   })
   const rows = useMemo(() => reports.data?.body.items ?? [], [reports.data])
   return (

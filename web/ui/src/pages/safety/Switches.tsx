@@ -45,7 +45,7 @@ const columns: Column<Row>[] = [
 
 /** The switches that have been set, and those that a rule names, which start off. */
 export function Switches({ rules }: { rules: Schemas['SafetyRule'][] }) {
-  const stored = useQuery({ ...get('/switches'), refetchInterval: 10_000 }).data?.body.items
+  const stored = useQuery(get('/switches')).data?.body.items
   if (!stored) return null
   const names = [...new Set([...stored.map((s) => s.name), ...rules.flatMap((r) => r.gate ?? [])])].sort()
   const rows = names.map((name): Row => ({
