@@ -1,9 +1,11 @@
 package events
 
 import (
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
 )
 
 // LastChange returns when the node's state or answers last changed, and a channel that is closed when they next do. Every
@@ -41,6 +43,28 @@ func differs(old, next *policy.State) bool {
 	// Reports that are repeated every few seconds. Loads reach the answers only through Sheds, and a signal that changes
 	// its status has an event.
 	s.Loads, s.Signals = old.Loads, old.Signals
+	if sameLatencies(old, next) {
+		s.Latencies = old.Latencies
+	}
 
 	return s.Hash() != old.Hash()
+}
+
+// sameLatencies reports whether two states have the same round-trip times, however often they have been reported.
+func sameLatencies(old, next *policy.State) bool {
+	if old.Latencies.Sum() == next.Latencies.Sum() {
+		return true
+	}
+
+	same := func(a, b feed.RTT) bool {
+		return a.Region == b.Region && a.Ms == b.Ms && a.FromBeacons() == b.FromBeacons()
+	}
+	for _, subject := range next.Latencies.Touched(old.Latencies) {
+		before, _ := old.Latencies.Get(subject)
+		after, _ := next.Latencies.Get(subject)
+		if !slices.EqualFunc(before.Regions, after.Regions, same) {
+			return false
+		}
+	}
+	return true
 }

@@ -11,6 +11,11 @@ import (
 func TestWhatCountsAsAChange(t *testing.T) {
 	old := nodetest.State(2)
 	old.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: 1})
+	measure := func(ms float64, report int) func(*policy.State) {
+		rtt := feed.RTT{Region: "eu", Ms: ms, At: int64(report), Samples: 10 * report}
+		return func(s *policy.State) { s.Latencies.Set("country/FR", feed.Latency{Regions: []feed.RTT{rtt}}) }
+	}
+	measure(20, 1)(old)
 
 	for name, c := range map[string]struct {
 		edit func(*policy.State)
@@ -26,7 +31,8 @@ func TestWhatCountsAsAChange(t *testing.T) {
 		"a draft":             {func(s *policy.State) { s.Drafts.Set("d1", policy.Draft{}) }, true},
 		"a switch":            {func(s *policy.State) { s.Switches.Set("freeze", policy.Switch{}) }, true},
 		"a report":            {func(s *policy.State) { s.Reports.Set("f1", policy.EvacuationReport{}) }, true},
-		"a latency":           {func(s *policy.State) { s.Latencies.Set("country/DE", feed.Latency{}) }, true},
+		"a repeated latency":  {measure(20, 2), false},
+		"a changed latency":   {measure(90, 2), true},
 		"single sign-on":      {func(s *policy.State) { s.Cluster.OIDC = &policy.OIDC{} }, true},
 	} {
 		next := old.Clone()
