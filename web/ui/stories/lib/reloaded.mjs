@@ -11,9 +11,12 @@ const moving = [
 async function contentOf(page, measured) {
   const { text, colors } = await page.evaluate(() => {
     const parts = [...document.querySelectorAll('.usersstate, main, [role=dialog]')]
-    const shapes = parts.flatMap((part) => [...part.querySelectorAll('svg path')])
+    const alerts = [...document.querySelectorAll('[role=dialog] [role=alert]')]
+    const notice = alerts.find((alert) => alert.innerText.startsWith('This has changed')) // since the dialog opened
+    const shapes = parts.flatMap((part) => [...part.querySelectorAll('svg path')]).filter((s) => !notice?.contains(s))
     const fills = shapes.map((shape) => getComputedStyle(shape).fill).filter((fill) => fill !== 'none')
-    return { text: parts.map((part) => part.innerText).join('\n'), colors: fills }
+    const all = parts.map((part) => part.innerText).join('\n')
+    return { text: notice ? all.replace(notice.innerText, '') : all, colors: fills }
   })
 
   const steady = [...moving, ...measured].reduce((rest, pattern) => rest.replace(pattern, '#'), text)
