@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -18,7 +19,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -123,7 +123,7 @@ func (sw *Switcher) callWebhook(ctx context.Context, s *policy.State, pool *poli
 			Control string `json:"control"`
 			Actor   string `json:"actor,omitempty"`
 			Reason  string `json:"reason,omitempty"`
-		}{pool.Name, h.From, h.To, h.Control, wording.Actor(s, c.Actor), c.Reason})
+		}{pool.Name, h.From, h.To, h.Control, cmp.Or(s.TokenName(c.Actor), c.Actor), c.Reason})
 	}
 
 	code, err := sw.CallOnce(ctx, call)
