@@ -38,6 +38,7 @@ export function FailoverOutlook({ plan, run, setReady, children }: Props) {
     ...get('/drill-plans/{name}/failover', { params: { path: { name: plan }, query: { run: run?.id } } }),
     retry: false,
     gcTime: 0,
+    refetchInterval: 10_000, // its check of capacity depends on loads
   })
 
   const [overdue, setOverdue] = useState(false)
