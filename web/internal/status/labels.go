@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"strings"
@@ -125,7 +126,7 @@ func (l *Labeler) Add(g *Group, h *policy.EndpointHealth) {
 		return
 	}
 
-	dead := h.Probed == string(toneDown)
+	dead := cmp.Or(h.Probed, h.State) == string(toneDown) // Probed is set only under a control
 	if dead {
 		g.dead++
 	}

@@ -83,7 +83,7 @@ func TestLabelsHideNoFailure(t *testing.T) {
 		{probes{up}, simulated, false, "down: down (simulated outage)", ""},
 		{probes{down}, simulated, false, "down: down, and in a simulated outage", ""},
 		{probes{up, down}, policy.Control{Action: policy.ForceDown, Target: "endpoint/web/e0", Drill: "d7"}, false, "down: down, and in a simulated outage", "down: down (simulated outage)"},
-		{probes{down, up}, policy.Control{Action: policy.ForceUp, Target: "endpoint/web/e0"}, false, "up: up, with 1 of 2 down but forced up", "down: down, but forced up"},
+		{probes{down, up}, policy.Control{Action: policy.ForceUp, Target: "endpoint/web/e0"}, false, "degraded: degraded, with 1 of 2 down but forced up", "down: down, but forced up"},
 		{probes{down}, policy.Control{Action: policy.ForceUp, Target: "region/us"}, false, "down: down, but forced up", ""},
 		{probes{down}, policy.Control{Action: policy.Share, Share: 40, Target: "region/us"}, false, "none", "down: down, and limited to 40% of its clients"},
 	} {
