@@ -228,6 +228,22 @@ func TestRunReportsOnItsSwitchover(t *testing.T) {
 	mustEqual(t, "the notes of the promotion", strings.Count(fmt.Sprint(dc.run(id).Timeline), "the writers of pool db moved from a to b"), 1)
 }
 
+func TestFailoverToDeadServersIsNoRecovery(t *testing.T) {
+	dc := newFailoverCluster(t, planOf(stepOut))
+	run := dc.run(dc.failOver())
+	conclusion := func() drill.Finding {
+		moved := policy.EvacuationReport{Kind: "drill", Result: policy.DrillDone, Reached: 6e9, Nodes: make([]policy.EvacuationNode, 1)}
+		return drill.Conclude(new(drill.RealReport(dc.s, &run, moved))).Result
+	}
+
+	dc.markDown("ap")
+	wantWords(t, "the result with one region left", conclusion().Text, "moved in 6s")
+
+	dc.markDown("eu")
+	wantWords(t, "the result with none left", conclusion().Text, "www.example.com had no server in service")
+	mustEqual(t, "its grade", conclusion().Grade, policy.CheckFail)
+}
+
 func TestPreviewFollowsEarlierSteps(t *testing.T) {
 	dc := newFailoverCluster(t, planOf(stepOut, policy.DrillStep{Name: "next", Drain: []string{"region/eu"}}))
 	dc.markDown("ap")

@@ -146,6 +146,7 @@ func resultWarnings(v *policy.EvacuationReport) []string {
 	for _, c := range v.Checks {
 		switch {
 		case c.Result == policy.CheckOK:
+		case v.Real && failed(c) && !endedEarly(v): // the result says it
 		case c.Name == CheckShared:
 			add("the recovery time does not cover everybody, because " + c.Text)
 		case slices.Contains(limitingChecks, c.Name):

@@ -61,23 +61,28 @@ func targetsOut(s *policy.State, targets []string) []string {
 
 // isOut reports whether a target is down or drained, so that moving its clients gently would spare nobody. Endpoints
 // without a monitor are taken to share the failure of the others.
-func isOut(s *policy.State, t policy.Target) bool {
+func isOut(s *policy.State, t policy.Target) bool { return outFunc(s)(t) }
+
+// outFunc returns [isOut] for many targets of one state.
+func outFunc(s *policy.State) func(policy.Target) bool {
 	controls, dead := s.ActiveControls(""), deadFunc(s)
-	failed, unmonitored := false, false
-	for pool, e := range s.CoveredEndpoints(t) {
-		switch v, effect := (endpoint{pool, e}), controls.EffectOn(pool, e); {
-		case effect.Up != "":
-			return false
-		case effect.Drained != "" && !effect.GivesWay, effect.Down != "", e.WeightOr1() == 0:
-		case dead(v):
-			failed = true
-		case !v.monitored():
-			unmonitored = true
-		default:
-			return false
+	return func(t policy.Target) bool {
+		failed, unmonitored := false, false
+		for pool, e := range s.CoveredEndpoints(t) {
+			switch v, effect := (endpoint{pool, e}), controls.EffectOn(pool, e); {
+			case effect.Up != "":
+				return false
+			case effect.Drained != "" && !effect.GivesWay, effect.Down != "", e.WeightOr1() == 0:
+			case dead(v):
+				failed = true
+			case !v.monitored():
+				unmonitored = true
+			default:
+				return false
+			}
 		}
+		return failed || !unmonitored
 	}
-	return failed || !unmonitored
 }
 
 // A Loss is what a real run has given up, and so does not wait for: the dead servers that it has drained or is going

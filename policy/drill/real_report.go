@@ -17,7 +17,19 @@ func RealReport(s *policy.State, r *policy.Drill, v policy.EvacuationReport) pol
 	if len(v.Nodes) == 0 { // the clients had left before the run, so it did not measure their move
 		v.Reached = 0
 	}
+
+	if dead := deadServices(s, &r.Plan); len(dead) > 0 {
+		text := "when the run ended, " + Abridge(dead) + " had no server in service that was known to work"
+		v.Checks = append(slices.Clip(v.Checks), policy.DrillCheck{Name: CheckDestinations, Result: policy.CheckFail, Text: text})
+		v.Reached, v.Met = 0, nil // leaving for dead servers is no recovery
+	}
 	return shrinkReport(v)
+}
+
+// deadServices returns those of a plan's services whose servers are all down or drained.
+func deadServices(s *policy.State, p *policy.DrillPlan) []string {
+	out := outFunc(s)
+	return slices.DeleteFunc(AffectedServices(s, p), func(id string) bool { return !out(policy.Target{Kind: "service", Name: id}) })
 }
 
 // WithoutLostNodes returns a finished run and the nodes' departures as if the unreachable nodes that it has given up were
