@@ -5,8 +5,9 @@ import { equalsReloaded } from './reloaded.mjs'
 
 export const plan = '/drills/plans/leave-us-east'
 
-// Loads, shares of them and counts of probes, which the demo's clients and the nodes move all the time.
-export const figures = /-?[\d.,]+k?( ?%)?/g
+// Loads, shares of them and counts of probes, which the demo's clients and the nodes move all the time. A ratio
+// such as 1/1 counts servers or nodes, and is compared.
+export const figures = /(?<![\d.,/])-?[\d.,]+(?![\d.,]|\/\d)k?( ?%)?/g
 export const loads = /[\d.,]+k? \(<?[\d.]+ ?%\)/g
 
 /**
@@ -52,6 +53,10 @@ export const following = (what, pages, runs = false) => ({
       await settled(s, page)
     }
     if (runs) {
+      const changes = [{ deleteObject: { object: 'drill-plan/leave-us-east' } }]
+      const { body: draft } = await s.put('POST', '/drafts', { title: 'left open', changes })
+      await keepOpen(`/changes/drafts/${draft.id}`, [])
+
       const page = await keepOpen(plan)
       await openDialog(page)
       open.set(page, { measured: [figures], prepare: openDialog })
@@ -91,6 +96,7 @@ export const following = (what, pages, runs = false) => ({
       const { body } = await s.put('POST', '/drills', { plan: 'leave-us-east', real: true, reason: 'it is down' })
       if (runs) await keepOpen(`/drills/${body.id}`, [figures])
       await s.put('GET', `/drills/${body.id}?until=finished`)
+      if (runs) await keepOpen(`/drills/reports/${body.id}`, [figures])
       await compare()
     })
 
