@@ -94,7 +94,8 @@ export default {
         await settled(s, page)
         await look(path)
         if ((await page.locator('body').innerText()).includes('onerror=')) shown++
-        for (const d of await page.locator('details:not([open]) > summary').all()) await d.click().catch(() => undefined)
+        const folded = page.locator('details:not([open]) > summary:visible')
+        while (await folded.count()) await folded.first().click()
         await look(path)
       })
     }
