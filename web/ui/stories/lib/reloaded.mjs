@@ -4,6 +4,7 @@ import { settled } from './places.mjs'
 const moving = [
   /\d\d:\d\d(:\d\d)?(\.\d+)?/g,
   /([\d.]+ to )?([\d.,]+ ?(ms|µs|s|min|h|m|d)\b ?)+(ago)?|just now/g,
+  /\d+ (second|minute)s?/g,
   /[\d.,]+k? ?(\/s|qps|[kKM]i?B)/g,
 ]
 
@@ -16,7 +17,14 @@ async function contentOf(page, measured) {
     const shapes = parts.flatMap((part) => [...part.querySelectorAll('svg path')]).filter((s) => !notice?.contains(s))
     const fills = shapes.map((shape) => getComputedStyle(shape).fill).filter((fill) => fill !== 'none')
     const all = parts.map((part) => part.innerText).join('\n')
-    return { text: notice ? all.replace(notice.innerText, '') : all, colors: fills }
+    let text = notice ? all.replace(notice.innerText, '') : all
+
+    // These rows are ranked by measured traffic, and some of the demo's countries send equally much.
+    for (const { innerText: rows } of document.querySelectorAll('table.shares')) {
+      text = text.replace(rows, () => rows.split('\n').sort().join('\n'))
+    }
+
+    return { text, colors: fills }
   })
 
   const steady = [...moving, ...measured].reduce((rest, pattern) => rest.replace(pattern, '#'), text)
@@ -38,6 +46,6 @@ export async function equalsReloaded(s, open, second, { measured = [], prepare }
     const [got, want] = await Promise.all([contentOf(open, measured), contentOf(second, measured)])
     const at = [...got, ''].findIndex((line, i) => line !== (want[i] ?? ''))
     const around = (lines) => JSON.stringify(lines.slice(Math.max(0, at - 2), at + 3))
-    if (at >= 0) throw new Error(`it shows ${around(got)}, and the reloaded one ${around(want)}`)
+    if (at >= 0) throw new Error(`\nopen:     ${around(got)}\nreloaded: ${around(want)}`)
   })
 }
