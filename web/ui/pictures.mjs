@@ -73,7 +73,7 @@ async function inADrill(page) {
 
   await take(page, 'drill-dark', `/drills/${drill.id}`, 860)
   await take(page, 'drill-phone-light', `/drills/${drill.id}`, 844)
-  await take(page, 'report-light', `/drills/${drill.id}`, 1100, () =>
+  await take(page, 'report-light', `/drills/${drill.id}`, 680, () =>
     page.getByRole('link', { name: 'View report' }).click({ timeout: 60_000 }),
   )
 }
@@ -84,7 +84,7 @@ async function inAnOutage(page) {
 
   await take(page, 'health-light', '/health', 760)
   await take(page, 'endpoint-light', '/health/web-us-east/a', 1150)
-  await take(page, 'overview-light', '/', 1000)
+  await take(page, 'overview-light', '/', 1060)
 }
 
 try {

@@ -160,8 +160,8 @@ export function Availability({ name }: { name: string }) {
             </Group>
             <Caveats of={body} />
             <Text size="xs" c="dimmed" mt="xs">
-              The percentage follows the probes. It counts fallbacks as available, and leaves out detection and cached
-              answers.
+              The percentage follows the probes. It counts “served elsewhere” as available, and leaves out detection and
+              cached answers.
             </Text>
           </>
         )}

@@ -93,7 +93,7 @@ export function Servers({
       {
         key: 'endpoint',
         title: 'Server',
-        width: 'minmax(130px, 2.2fr)',
+        width: 'minmax(130px, 2fr)',
         wrap: true,
         sort: (r) => r.name,
         text: (r) => `${r.e.endpoint} ${r.e.region} ${r.e.addresses?.join(' ') ?? ''}`,
@@ -110,10 +110,17 @@ export function Servers({
       {
         key: 'state',
         title: 'State',
-        width: '136px',
+        width: 'minmax(200px, 3fr)',
         wrap: true,
         sort: (r) => urgency[toneOf(r.e)],
-        cell: (r) => <StatusBadge state={toneOf(r.e)} word={endpointWord(r.e)} />,
+        cell: (r) => (
+          <>
+            <StatusBadge state={toneOf(r.e)} word={endpointWord(r.e)} />
+            <Text size="xs" c="dimmed">
+              {reason(r.e)}
+            </Text>
+          </>
+        ),
       },
       {
         key: 'since',
@@ -138,22 +145,6 @@ export function Servers({
         cell: (r) => {
           const l = latency(r.e)
           return l && <span className="num">{l}</span>
-        },
-      },
-      {
-        key: 'why',
-        title: 'Reason',
-        wrap: true,
-        width: 'minmax(90px, 1.2fr)',
-        cell: (r) => {
-          const w = reason(r.e)
-          return (
-            w && (
-              <Text span size="xs" c="dimmed">
-                {w}
-              </Text>
-            )
-          )
         },
       },
       {
