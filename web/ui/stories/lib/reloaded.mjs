@@ -8,6 +8,9 @@ const moving = [
   /[\d.,]+k? ?(\/s|qps|[kKM]i?B)/g,
 ]
 
+// The demo's clients in these two countries send equally much, so chance decides which row comes first.
+const tied = /^(Singapore\t.*)\n(Japan\t.*)$/gm
+
 /** Returns a page's lines of text, and the colours of its marks and its map. */
 async function contentOf(page, measured) {
   const { text, colors } = await page.evaluate(() => {
@@ -17,17 +20,11 @@ async function contentOf(page, measured) {
     const shapes = parts.flatMap((part) => [...part.querySelectorAll('svg path')]).filter((s) => !notice?.contains(s))
     const fills = shapes.map((shape) => getComputedStyle(shape).fill).filter((fill) => fill !== 'none')
     const all = parts.map((part) => part.innerText).join('\n')
-    let text = notice ? all.replace(notice.innerText, '') : all
-
-    // These rows are ranked by measured traffic, and some of the demo's countries send equally much.
-    for (const { innerText: rows } of document.querySelectorAll('table.shares')) {
-      text = text.replace(rows, () => rows.split('\n').sort().join('\n'))
-    }
-
-    return { text, colors: fills }
+    return { text: notice ? all.replace(notice.innerText, '') : all, colors: fills }
   })
 
-  const steady = [...moving, ...measured].reduce((rest, pattern) => rest.replace(pattern, '#'), text)
+  const ordered = text.replace(tied, '$2\n$1')
+  const steady = [...moving, ...measured].reduce((rest, pattern) => rest.replace(pattern, '#'), ordered)
   const areas = [...new Set(colors)].map((color) => `${colors.filter((c) => c === color).length} in ${color}`)
   return [...steady.split('\n').filter((line) => line.trim()), ...areas.sort()]
 }
