@@ -6647,6 +6647,7 @@ components:
         summary: {type: array, items: {type: string}, description: Sentences for a post-mortem.}
         began: {type: string, format: date-time, description: When the failure was found.}
         ended: {type: string, format: date-time, description: When it ended. Absent while it lasts.}
+        unrepaired: {type: string, description: 'A sentence that says how it ended, if a drain or an edit ended it while its servers still failed. Otherwise absent.'}
         duration: {type: string, description: 'How long it lasted, or has lasted so far.'}
         partial: {type: boolean, description: 'For some of the time no node was running and up to date, so it may have lasted longer.'}
         services: {type: array, items: {type: string}, description: The first 100 affected services.}

@@ -5062,6 +5062,9 @@ type Incident struct {
 
 	// Title A one-line title.
 	Title string `json:"title"`
+
+	// Unrepaired A sentence that says how it ended, if a drain or an edit ended it while its servers still failed. Otherwise absent.
+	Unrepaired string `json:"unrepaired,omitempty,omitzero"`
 }
 
 // IncidentEffect An unbroken period of an incident in which the clients of some services fared alike.

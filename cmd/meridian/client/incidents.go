@@ -89,7 +89,11 @@ func showIncident(cmd *cobra.Command, g *cli.GlobalFlags, id string) error {
 func printIncidents(out io.Writer, list api.IncidentList) {
 	var rows [][]string
 	for _, v := range list.Items {
-		rows = append(rows, []string{v.Id, cli.FormatTime(v.Began), lastedText(v), v.Title})
+		what := v.Title
+		if v.Unrepaired != "" {
+			what += ". " + v.Unrepaired
+		}
+		rows = append(rows, []string{v.Id, cli.FormatTime(v.Began), lastedText(v), what})
 	}
 
 	if len(rows) == 0 {

@@ -3,6 +3,8 @@ package client
 import (
 	"strings"
 	"testing"
+
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 func TestUndrainNamesLiftForOtherControls(t *testing.T) {
@@ -53,4 +55,14 @@ services: [{name: deep.example.com, steer: {weighted: [{template: t}, {nearest: 
 
 	wantOutput(t, addr, "explain www.example.com --client 8.8.8.8", 0, "United States", `the "nearest" branch uses pool web-us-east`)
 	wantOutput(t, addr, "explain deep.example.com --client 8.8.8.8", 0, `the "failover" branch in choice 1 of the "weighted" branch uses pool web-eu`)
+}
+
+func TestIncidentListSaysThatADrainEndedOne(t *testing.T) {
+	const ending = "A drain by ann ended the incident, with region sa still down."
+
+	var out strings.Builder
+	printIncidents(&out, api.IncidentList{Items: []api.Incident{{Title: "Region sa went down", Unrepaired: ending}}})
+	if want := "Region sa went down. " + ending; !strings.Contains(out.String(), want) {
+		t.Errorf("want %q in\n%s", want, &out)
+	}
 }

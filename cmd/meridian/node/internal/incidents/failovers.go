@@ -1,6 +1,7 @@
 package incidents
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -90,11 +91,26 @@ func (a *account) endText(s *policy.State, when string) string {
 	if !a.endedUnrepaired() {
 		return "The incident ended" + when
 	}
+	return cmp.Or(a.drainText(s, readAudit(s, a.From).controls, when), "The incident ended"+when)
+}
 
+// unrepairedText says how an incident ended if that was no recovery, and otherwise returns "". It is for lists, which cannot
+// afford to read the audit log, so it names a drain only while that lasts.
+func (a *account) unrepairedText(s *policy.State) string {
+	if a.isOpen() || !a.endedUnrepaired() {
+		return ""
+	}
+
+	const unnamed = "A drain or an edit ended the incident, with servers still failing"
+	return sentence(cmp.Or(a.drainText(s, controlsIn(s, nil), ""), unnamed))
+}
+
+// drainText says which drains among some controls ended an incident, and what was still down. It returns "" if none did.
+func (a *account) drainText(s *policy.State, controls map[string]policy.Control, when string) string {
 	var by []string
 	var failing []*failure
 	var last int64
-	for _, c := range readAudit(s, a.From).controls {
+	for _, c := range controls {
 		if c.Action != policy.Drain || c.Since() < a.From || c.Since() > a.To+skew {
 			continue
 		}
@@ -107,7 +123,7 @@ func (a *account) endText(s *policy.State, when string) string {
 		}
 	}
 	if len(failing) == 0 {
-		return "The incident ended" + when
+		return ""
 	}
 
 	failing = slices.DeleteFunc(slices.Clone(a.causes), func(f *failure) bool { return !slices.Contains(failing, f) })

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // timelineText returns the lines of the newest incident's timeline.
@@ -69,4 +70,34 @@ func TestTimelineTellsADrainFromARecovery(t *testing.T) {
 			w.wantText(lines[len(lines)-1], want)
 		})
 	}
+}
+
+func TestListTellsADrainFromARecovery(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		wantListed := func(want string) {
+			if got := w.List(w.Context(), api.ListIncidentsParams{Limit: 1}).Items[0].Unrepaired; got != want {
+				w.Errorf("got %q, want %q", got, want)
+			}
+		}
+
+		w.set(policy.Down, "sa/x")
+		w.pass(20)
+		wantListed("")
+
+		w.set(policy.Up, "sa/x")
+		w.pass(60)
+		wantListed("")
+
+		w.set(policy.Down, "sa/x")
+		w.pass(20)
+		w.failOver()
+		w.pass(60)
+		wantListed("A drain by failover d9 ended the incident, with region sa still down.")
+
+		w.set(policy.Up, "sa/x")
+		w.pass(20)
+		w.edit(func(s *policy.State) { s.Controls.Delete("c9") })
+		w.pass(20)
+		wantListed("A drain or an edit ended the incident, with servers still failing.")
+	})
 }

@@ -199,6 +199,7 @@ func (r *Recorder) Local(_ string, q Query) []api.Incident {
 		a := r.account(st, in)
 		q.narrow(a, s)
 		v := a.render()
+		v.Unrepaired = a.unrepairedText(s)
 		if !q.Brief {
 			v.Effects = a.renderEffects()
 		}

@@ -16,10 +16,20 @@ import { FailoverPhase } from '../drills/ClientsNow'
 import { Recovery, Result, recoveryOf } from '../drills/Result'
 import type { Report } from '../drills/words'
 import { List } from './List'
+import { endedUnrepaired } from './words'
 
 const route = getRouteApi('/app/incidents')
 
 const beganAt = (r: Report) => r.at.decided ?? r.at.ended
+
+/** The result of an automatic failover whose servers came back. It is not green if its incident ended without a repair. */
+function Recovered({ report }: { report: Report }) {
+  const incidents = useQuery(get('/incidents', { params: { query: {} } })).data?.body.items
+  if (!incidents) return null
+  if (endedUnrepaired(report, incidents)) return <StatusBadge state="degraded" word="ended while down" />
+
+  return <Result phase={report.result} met={report.met} />
+}
 
 const columns: Column<Report>[] = [
   {
@@ -49,7 +59,8 @@ const columns: Column<Report>[] = [
     text: (r) => r.result,
     cell: (r) => {
       if (r.real) return <FailoverPhase id={r.id} phase={r.result} />
-      return r.code === 'outage' ? <StatusBadge state="down" word="outage" /> : <Result phase={r.result} met={r.met} />
+      if (r.code === 'outage') return <StatusBadge state="down" word="outage" />
+      return r.result === 'recovered' ? <Recovered report={r} /> : <Result phase={r.result} met={r.met} />
     },
   },
   {

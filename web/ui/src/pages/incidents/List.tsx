@@ -27,9 +27,16 @@ const columns: Column<Incident>[] = [
     width: 'minmax(180px, 2fr)',
     wrap: true,
     cell: (v) => (
-      <Go to="/incidents/$id" params={{ id: v.id }}>
-        {v.title}
-      </Go>
+      <div>
+        <Go to="/incidents/$id" params={{ id: v.id }}>
+          {v.title}
+        </Go>
+        {v.unrepaired && (
+          <Text size="sm" c="var(--m-down-text)">
+            {v.unrepaired}
+          </Text>
+        )}
+      </div>
     ),
   },
   {

@@ -19,3 +19,9 @@ export const caveats = ({ notes = [], missing = [] }: Incident) =>
 
 /** Returns the address or hostname in a server's name, such as "db1 (192.0.2.1) in pool web". */
 export const addressIn = (name: string) => /\((.+)\)/.exec(name)?.[1] ?? name.split(' ')[0]
+
+/** Reports whether a report belongs to an incident that ended while its servers still failed. */
+export const endedUnrepaired = (
+  report: Pick<Schemas['Report'], 'incidents'>,
+  incidents: readonly Pick<Incident, 'id' | 'unrepaired'>[],
+) => incidents.some((v) => v.unrepaired && report.incidents?.includes(v.id))
