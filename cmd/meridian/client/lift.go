@@ -312,6 +312,7 @@ func liftControls(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 		}
 
 		if i == len(found)-1 {
+			warnOfDownServers(cmd.ErrOrStderr(), found)
 			g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 		}
 	}
@@ -327,6 +328,24 @@ func liftControls(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 
 	_, err := g.PrintStructuredValue(out, bodies)
 	return err
+}
+
+// warnOfDownServers warns once of each undrained target whose servers fail their probes.
+func warnOfDownServers(w io.Writer, ended []api.Control) {
+	var warnings []string
+	for _, v := range ended {
+		switch {
+		case v.Action != "drain" || v.Label == nil || v.Label.DrainedDown == 0:
+		case v.Label.Tone == "down":
+			warnings = append(warnings, targetText(v)+" is down, so its clients do not return until it is up again")
+		default:
+			warnings = append(warnings, targetText(v)+" is partly down, so clients return only to its servers that are up")
+		}
+	}
+
+	for _, text := range sortedDistinct(warnings) {
+		fmt.Fprintln(w, "warning:", text)
+	}
 }
 
 // printRecreation prints the commands that bring back a lifted control, one for each of its targets. Nothing brings back

@@ -254,3 +254,22 @@ func TestServerIsUnknownUntilANewServiceHasProbedIt(t *testing.T) {
 	s.node.SetVerdict("three-us-east/server-1@three", policy.Up)
 	s.reads("server list 192.0.2.71", "us-east  up")
 }
+
+func TestUndrainWarnsOfDownServers(t *testing.T) {
+	t.Parallel()
+	s := newSmallTeam(t)
+	undrain := func(parts ...string) string {
+		s.reads("drain pool/one-us-east --reason r")
+		return s.reads("undrain pool/one-us-east", append(parts, "Undrained pool/one-us-east")...)
+	}
+
+	if out := undrain(); strings.Contains(out, " down") {
+		t.Errorf("got a warning although the servers are up:\n%s", out)
+	}
+
+	s.fail("one-us-east/server-1@one")
+	undrain("warning: pool/one-us-east is partly down")
+
+	s.fail("one-us-east/server-2@one")
+	undrain("warning: pool/one-us-east is down, so its clients do not return until it is up again")
+}
