@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -11,6 +12,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
+
+// failoverReason matches the stored reason of a real failover's drain: the run, and then what its starter wrote.
+var failoverReason = regexp.MustCompile(`(?s)^(failover d\d+ \(\S+\)) (.+)$`)
+
+// shownReason returns a control's reason. In that of a real failover it quotes the starter's words, which would otherwise
+// read as a statement about the present.
+func shownReason(stored string) string {
+	return failoverReason.ReplaceAllString(stored, `$1, started with the reason "$2"`)
+}
 
 // failoverWork returns the line of a real failover that has not ended.
 func failoverWork(s *policy.State, r *policy.Drill) api.StatusWork {

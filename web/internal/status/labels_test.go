@@ -168,3 +168,15 @@ func TestCauseNamesDownWhen(t *testing.T) {
 		t.Errorf("the cause is %q, want it to name downWhen", got)
 	}
 }
+
+func TestFailoverReasonIsQuoted(t *testing.T) {
+	for stored, want := range map[string]string{
+		"failover d94 (leave) us is down (again)": `failover d94 (leave), started with the reason "us is down (again)"; set by `,
+		"failover test": "failover test; set by ",
+	} {
+		got := controlDetail(stateWith(), &policy.Control{Reason: stored}, time.Time{}, time.Time{})
+		if !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want it to begin with %q", got, want)
+		}
+	}
+}

@@ -140,7 +140,7 @@ func controlDetail(s *policy.State, c *policy.Control, now, wall time.Time) stri
 
 	text := fmt.Sprintf("set by %s %s ago", actorName(s, c.Actor), age)
 	if c.Reason != "" {
-		text = c.Reason + "; " + text
+		text = shownReason(c.Reason) + "; " + text
 	}
 	if starts := clockTime(c.StartsAt); starts.After(now) {
 		text += ", starts in " + roughly(starts.Sub(now))
