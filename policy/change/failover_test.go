@@ -437,3 +437,20 @@ func TestFailoverApprovalErrors(t *testing.T) {
 	dc.rejectChange(apierr.Conflict, "started failover", changeBy("ann", noon, ApproveDrill{id}))
 	dc.reject(apierr.Conflict, "meridian failover approve", SkipStep{ID: id, Step: "agreed"})
 }
+
+func TestSuggestionTellsUnrehearsedFromMissed(t *testing.T) {
+	plan := planOf(stepOut, stepPromote)
+	plan.RTO = units.Duration(time.Hour)
+	dc := newFailoverCluster(t, plan)
+	dc.markDown("us")
+
+	suggested := func() string {
+		_, text := drill.NewSuggester(dc.s).Advise("region/us", nil, "")
+		text, _, _ = strings.Cut(text, ". ")
+		return text
+	}
+	mustEqual(t, "before a drill", suggested(), "Plan leave covers this, but has not been rehearsed in a recorded drill")
+
+	dc.applyNow(PutReport{policy.EvacuationReport{ID: "d1", Plan: "leave", Result: policy.DrillDone, RTO: 1, Met: new(false), At: policy.EvacuationTimes{Ended: dc.now}}})
+	mustEqual(t, "after a miss", suggested(), "Plan leave covers this, but none of its recorded drills met its target")
+}

@@ -22,6 +22,7 @@ type candidate struct {
 	plan      policy.DrillPlan // as a real failover runs it
 	endpoints func() map[string]bool
 	hasTarget bool
+	rehearsed bool          // there is a report of a drill of it that was no practice run
 	met       int64         // when a drill last met its target, or 0
 	last      *policy.Drill // its latest real run that is running or has acted, or nil
 }
@@ -34,7 +35,11 @@ func NewSuggester(s *policy.State) *Suggester {
 	}
 
 	met, last := map[string]int64{}, map[string]*policy.Drill{}
+	rehearsed := map[string]bool{}
 	for _, v := range s.Reports.Refs {
+		if !v.Real && !practiced(v) && v.Result != policy.DrillSkipped {
+			rehearsed[v.Plan] = true
+		}
 		if TargetResult(v) == TargetMet {
 			met[v.Plan] = max(met[v.Plan], v.At.Ended)
 		}
@@ -48,7 +53,7 @@ func NewSuggester(s *policy.State) *Suggester {
 	for name, o := range s.DrillPlans.Refs {
 		if plan, err := realPlan(o.Spec); err == nil && (slices.ContainsFunc(plan.Steps, goesBeyondDraining) || replacesLostPrimary(s, &plan)) {
 			endpoints := sync.OnceValue(func() map[string]bool { return affectedEndpoints(s, &plan) })
-			g.plans = append(g.plans, candidate{name, plan, endpoints, o.Spec.RTO > 0, met[name], last[name]})
+			g.plans = append(g.plans, candidate{name, plan, endpoints, o.Spec.RTO > 0, rehearsed[name], met[name], last[name]})
 		}
 	}
 	return g
@@ -127,8 +132,10 @@ func (c candidate) describe() string {
 	switch {
 	case c.met != 0:
 		return fmt.Sprintf("Plan %s covers this, and last met its target on %s", c.name, time.Unix(0, c.met).UTC().Format(time.DateOnly))
+	case c.hasTarget && !c.rehearsed:
+		return fmt.Sprintf("Plan %s covers this, but has not been rehearsed in a recorded drill", c.name)
 	case c.hasTarget:
-		return fmt.Sprintf("Plan %s covers this, but has never met its target in a recorded drill", c.name)
+		return fmt.Sprintf("Plan %s covers this, but none of its recorded drills met its target", c.name)
 	}
 	return fmt.Sprintf("Plan %s covers this, but has no recovery target that a drill could have met", c.name)
 }

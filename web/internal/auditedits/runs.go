@@ -61,7 +61,7 @@ func SummarizeRun(s *policy.State, e auditlog.Entry, after map[string]json.RawMe
 	case verb != "":
 		did = []string{verb}
 	default:
-		did = []string{"went on"}
+		did = []string{"recorded its progress"}
 	}
 
 	starter := name(run.Actor)
