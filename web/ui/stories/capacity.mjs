@@ -82,6 +82,7 @@ export default {
       const drill = (await s.put('POST', '/drills', { plan: 'singapore' }, { headers: { 'X-Reason': 'a story' } })).body
       await s.go(page, `/drills/${drill.id}`)
       await page.getByRole('link', { name: 'View report' }).click({ timeout: 180_000 })
+      await page.locator('summary', { hasText: /^Evidence/ }).click()
       await s.sees(panel('Loads').getByRole('row', { name: /^region\/\S+ [\d,.]+ [\d,.]+ 1,[35]00$/ }))
       await s.look(page, 'report')
     })
