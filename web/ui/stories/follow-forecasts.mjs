@@ -1,8 +1,11 @@
 import { figures, following } from './lib/follow.mjs'
 
+// A region's share of all clients, which is estimated from the demo's requests.
+const worldShares = /(?<=^\t[\w-]+\t)[\d.]+ %$/gm
+
 export default following('forecasts and the cluster', {
   '/incidents': [],
-  '/what-if?name=www.example.com&client=US': [/index \d+/g],
+  '/what-if?name=www.example.com&client=US': [/index \d+/g, worldShares],
   '/capacity': [figures],
   '/safety-rules': [],
   '/cluster': [figures],
