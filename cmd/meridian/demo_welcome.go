@@ -23,8 +23,8 @@ Then break a region, and see where its clients go:
   {meridian} status    # a few seconds later
   curl -X POST http://{faults}/heal/us-east
 
-Ten-minute tour:  {api}/docs/start/quickstart
-More to try:      {meridian} demo --help
+Tutorial:     {api}/docs/start/quickstart
+More to try:  {meridian} demo --help
 Data is in {dir}. Press Ctrl-C to stop.
 
 ready
