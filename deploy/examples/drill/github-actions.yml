@@ -1,6 +1,6 @@
 # Runs drill.sh every Tuesday at 09:00 UTC. Save this in .github/workflows, and the script at the top of the repository.
 # The runner must be able to reach Meridian's API.
-name: Failover drill
+name: Weekly drill
 on:
   schedule: [{cron: "0 9 * * 2"}]
   workflow_dispatch:
