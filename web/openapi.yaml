@@ -57,7 +57,7 @@ tags:
   - {name: secrets, description: Credentials for monitors and hooks. You can set them but never read them back.}
   - {name: access, description: 'Tokens, users, roles and sessions.'}
   - {name: drafts, description: Changes waiting for review or a canary rollout.}
-  - {name: drills, description: 'Simulated failures and evacuations, with their reports.'}
+  - {name: drills, description: 'Drills and real failovers, with their plans and reports.'}
   - {name: history, description: 'Revisions, the audit log, undo and rollback.'}
 
 paths:
@@ -519,7 +519,7 @@ paths:
       summary: Replace or merge the configuration document
       description: |
         Accepts up to 32 MiB of JSON or YAML, parsed strictly.
-        With `dryRun=true`, returns the plan and changes nothing.
+        With `dryRun=true`, returns the preview and changes nothing.
         Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
         So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
         until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
@@ -557,7 +557,7 @@ paths:
           application/yaml: {schema: {type: string}}
       responses:
         '200':
-          description: The result, or the plan for a dry run.
+          description: The result, or the preview for a dry run.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/ConfigResult'}}}
         default: {$ref: '#/components/responses/Refused'}
@@ -1600,7 +1600,7 @@ paths:
       operationId: abortDrill
       tags: [drills]
       summary: Abort a drill
-      description: Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks. The drains of a real failover stay.
+      description: Atomically ends the drill's drains and simulated outages. It does not undo the effects of webhooks. The drains of a real failover stay.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
       responses:
         '200': {$ref: '#/components/responses/Written'}
@@ -1683,7 +1683,7 @@ paths:
       tags: [seeing]
       summary: Read a service's availability
       description: |
-        Returns the time that the service spent in each state, by the probes' findings, and what its failovers cost.
+        Returns the time that the service spent in each state, by the probes' findings, and what its automatic failovers cost.
         It merges the records of all nodes, waiting up to 2 seconds. Time that no node recorded is unknown, and never counts as up.
       parameters:
         - {name: over, in: query, description: 'The period, which ends now. The default and the maximum are 90d.', schema: {type: string}, example: 30d}
@@ -1775,7 +1775,7 @@ paths:
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
         '200':
-          description: The draft, with its plan while it is open.
+          description: The draft, with its preview while it is open.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/DraftShown'}}}
         default: {$ref: '#/components/responses/Refused'}
@@ -2044,7 +2044,7 @@ paths:
           content:
             application/json: {schema: {$ref: '#/components/schemas/Explanation'}}
           x-other-content:
-            text/plain: {schema: {type: string, description: The explanation as readable text.}}
+            text/plain: {schema: {type: string, description: 'The explanation as readable text. `Accept: text/plain; detail=low` leaves out coordinates, scopes and indexes, and names branches in words.'}}
         default: {$ref: '#/components/responses/Refused'}
     post:
       operationId: explainDraft
@@ -2085,7 +2085,7 @@ paths:
           content:
             application/json: {schema: {$ref: '#/components/schemas/Explanation'}}
           x-other-content:
-            text/plain: {schema: {type: string, description: The explanation as readable text.}}
+            text/plain: {schema: {type: string, description: 'The explanation as readable text. `Accept: text/plain; detail=low` leaves out coordinates, scopes and indexes, and names branches in words.'}}
         default: {$ref: '#/components/responses/Refused'}
   /answers:
     get:
@@ -2261,7 +2261,7 @@ paths:
       description: |
         A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
         An operator's drain of a registered server ends once that has been gone for its `removeAfter`, but returns if the machine does.
-        The last 1,000 drains of each kind are remembered, and lifting one of them still succeeds.
+        The last 1,000 drains of each kind are remembered, and undraining one of them still succeeds.
       responses:
         '200':
           description: The drains.
@@ -2285,11 +2285,11 @@ paths:
     delete:
       operationId: deleteControl
       tags: [controls]
-      summary: Lift a control
+      summary: End a drain, share or forced state
       description: |
-        Lifts the control immediately, or with `over` in ten equal steps, and then deletes it.
+        Ends the control immediately, or with `over` in ten equal steps, and then deletes it.
         Returns `unsafe` if a control that it overrides would then cause harm.
-      parameters: [{name: over, in: query, description: 'Lift gradually over this time, 9s to 168h. Immediate by default. For drains and shares only.', schema: {$ref: '#/components/schemas/Duration'}, example: 10m}, {$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}, {$ref: '#/components/parameters/X-Override'}]
+      parameters: [{name: over, in: query, description: 'End it gradually over this time, 9s to 168h. Immediate by default. For drains and shares only.', schema: {$ref: '#/components/schemas/Duration'}, example: 10m}, {$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}, {$ref: '#/components/parameters/X-Override'}]
       responses:
         '200': {$ref: '#/components/responses/Written'}
         default: {$ref: '#/components/responses/Refused'}
@@ -2505,7 +2505,7 @@ paths:
       summary: Add a server to a pool, as a member of the token's fleet
       description: |
         A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-        Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+        Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server ends.
         A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
         It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
       requestBody:
@@ -2553,13 +2553,13 @@ paths:
       operationId: returnFromReboot
       tags: [controls]
       summary: End a server's drains for a reboot
-      description: Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+      description: Ends those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/RebootingServer'}}}
       responses:
         '200':
-          description: Whether a drain was lifted.
+          description: Whether a drain was ended.
           content: {application/json: {schema: {$ref: '#/components/schemas/FleetResult'}}}
         default: {$ref: '#/components/responses/Refused'}
   /sidecar/remove:
@@ -3439,7 +3439,7 @@ paths:
         - {$ref: '#/components/parameters/X-Override'}
       responses:
         '200':
-          description: The result, or the plan for a dry run.
+          description: The result, or the preview for a dry run.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/ConfigResult'}}}
         default: {$ref: '#/components/responses/Refused'}
@@ -3465,7 +3465,7 @@ paths:
         - {$ref: '#/components/parameters/X-Override'}
       responses:
         '200':
-          description: The result, or the plan for a dry run.
+          description: The result, or the preview for a dry run.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/ConfigResult'}}}
         default: {$ref: '#/components/responses/Refused'}
@@ -3577,7 +3577,7 @@ paths:
         content: {application/octet-stream: {schema: {type: string, format: binary}}}
       responses:
         '200':
-          description: The result, or the plan for a dry run.
+          description: The result, or the preview for a dry run.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/ConfigResult'}}}
         default: {$ref: '#/components/responses/Refused'}
@@ -4584,7 +4584,7 @@ components:
         startsIn:
           $ref: '#/components/schemas/Duration'
           description: The delay before the control starts, up to 90 days. Immediate by default. Services with a TTL range lower their TTL ahead of the start.
-        expiresIn: {$ref: '#/components/schemas/Duration', description: Lift the control automatically this long after it starts. By default it never expires.}
+        expiresIn: {$ref: '#/components/schemas/Duration', description: End the control automatically this long after it starts. By default it never expires.}
         override: {type: array, items: {type: string}, description: 'The safety rules to override, as in X-Override.', examples: [[keep-two]]}
       examples: [{"target": "region/us-east", "action": "drain", "expiresIn": "2h"}]
     ControlRef: {description: 'A control, by its ID.', type: object, additionalProperties: false, required: [id], properties: {id: {type: string, description: The control ID., examples: [c17]}}, examples: [{"id": "c17"}]}
@@ -4619,8 +4619,8 @@ components:
       type: object
       required: [revision, warnings]
       properties:
-        revision: {type: integer, format: uint64, description: 'The configuration''s revision after the write. For a dry run, the revision that the plan is based on.'}
-        index: {type: integer, format: uint64, description: 'The Raft index of the write. For a dry run, the index that the plan is based on.'}
+        revision: {type: integer, format: uint64, description: 'The configuration''s revision after the write. For a dry run, the revision that the preview is based on.'}
+        index: {type: integer, format: uint64, description: 'The Raft index of the write. For a dry run, the index that the preview is based on.'}
         warnings: {type: array, description: Warnings about settings that are valid but probably unintended., items: {type: string}}
         warningCodes: {type: array, description: The warnings that have a code., items: {$ref: '#/components/schemas/WarningCode'}}
         sentences: {type: array, x-omitempty: false, description: 'The warnings that a client can say in its own terms. It may be absent.', items: {$ref: '#/components/schemas/Sentence'}}
@@ -5812,21 +5812,21 @@ components:
         gate:
           type: string
           description: |-
-            The name of a switch that must be on to start or lift the controls that this rule covers.
+            The name of a switch that must be on to start or end the controls that this rule covers.
             Set the switch with `meridian switch` or `PUT /switches/{name}`.
-            A control can still expire, and a drill can still lift its own.
+            A control can still expire, and a drill can still end its own.
           examples: [change-window]
         twoPeople: {type: boolean, x-default: false, description: 'With `gate`: the switch and the control must be changed by different people. Root on a node counts as neither.'}
         minBetween:
           $ref: '#/components/schemas/Duration'
           description: |-
-            The wait after a covered control is created, changed or lifted before the next such action, 1s to 24h.
-            A control can still expire, and a drill can still lift its own.
+            The wait after a covered control is created, changed or ended before the next such action, 1s to 24h.
+            A control can still expire, and a drill can still end its own.
         freeze:
           type: array
           description: |-
             Periods, in UTC, in which the controls that this rule covers cannot start or be scheduled to start.
-            Gradual drains pause during them, but you can still lift a control.
+            Gradual drains pause during them, but you can still end a control.
           items:
             type: object
             additionalProperties: false
@@ -6103,7 +6103,7 @@ components:
             The targets to drain: `region/NAME`, `provider/NAME`, `az/REGION/AZ`, `pool/NAME`, `endpoint/POOL/NAME` or `label/KEY=VALUE`.
             You cannot evacuate a service, because its clients would have nowhere to go.
           examples: [["region/us-east"]]
-        simulate: {$ref: '#/components/schemas/DrillSimulation', x-go-type: '*DrillSimulation', description: 'A failure to simulate, instead of a drain.'}
+        simulate: {$ref: '#/components/schemas/DrillSimulation', x-go-type: '*DrillSimulation', description: 'A simulated outage, instead of a drain.'}
         steps: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/DrillStep'}, description: 'Your own sequence of steps, which run in order. Anything that no step restores is restored at the end.'}
         hold:
           type: string
@@ -6190,7 +6190,7 @@ components:
           type: boolean
           x-default: false
           description: |-
-            Leave endpoints that are down or drained out of the transfers, so that secondaries follow failovers and drains.
+            Leave endpoints that are down or drained out of the transfers, so that secondaries follow automatic failovers and drains.
             This applies to every secondary of these zones.
             Otherwise they are served as if every endpoint were available.
         catalog:
@@ -6216,7 +6216,7 @@ components:
         zone: {type: string, description: The zone.}
         serial: {type: integer, format: uint32, description: The serial that Meridian serves and transfers.}
         catalog: {type: boolean, description: Whether it is a catalog zone.}
-        followHealth: {type: boolean, description: Whether secondaries follow failovers and drains.}
+        followHealth: {type: boolean, description: Whether secondaries follow automatic failovers and drains.}
         settings: {type: array, items: {type: string}, description: The names of the zone transfer settings that cover it.}
         secondaries: {type: array, items: {$ref: '#/components/schemas/TransferPeer'}, description: 'The listed secondaries, then other clients that have transferred it.'}
       examples: [{"zone": "example.com", "serial": 7, "settings": ["provider"], "secondaries": []}]
@@ -6246,7 +6246,7 @@ components:
       examples: [{"at": "2026-01-01T12:00:00Z", "node": "ns1", "type": "IXFR", "serial": 7, "records": 6}]
     DrillSimulation:
       type: object
-      description: 'A simulated failure. Set exactly one key. Targets are written as for `evacuate`, such as `region/us-east`.'
+      description: 'A simulated outage. Set exactly one key. Targets are written as for `evacuate`, such as `region/us-east`.'
       additionalProperties: false
       properties:
         outage:
@@ -6258,7 +6258,7 @@ components:
             A node that is cut off ends the outage by itself after `cluster.grace`.
             You cannot use this for databases or `exclusive` monitors.
           examples: [["region/us-east"]]
-        down: {type: array, maxItems: 50, items: {type: string}, description: 'The targets to force down at once, without detection.', examples: [["region/us-east"]]}
+        down: {type: array, maxItems: 50, items: {type: string}, description: 'The targets whose simulated outage takes effect at once, without detection.', examples: [["region/us-east"]]}
         vantage: {type: string, description: The name of a node whose probe results are ignored.}
         nameserver: {type: string, description: 'The name of a node that drops all DNS queries. If it loses the cluster, it answers again after `cluster.grace`.'}
       examples: [{"down": ["region/us-east"]}]
@@ -6302,7 +6302,7 @@ components:
           description: |-
             Treat the probes of these targets as timed out until they are restored.
             The step lasts until they have left the answers, and cannot have `onFailure: continue`.
-        forceDown: {type: array, maxItems: 50, items: {type: string}, description: 'Force these targets down at once, without detection.'}
+        forceDown: {type: array, maxItems: 50, items: {type: string}, description: 'Simulate an outage of these targets that takes effect at once, without detection.'}
         ignoreVantage: {type: string, description: Ignore the probe results of the node with this name.}
         silenceNode: {type: string, description: Make the node with this name drop all DNS queries.}
         window:
@@ -6503,7 +6503,7 @@ components:
         stalled: {type: boolean, description: 'It runs, but has made no progress for a minute. A wait that the plan asks for is progress. Needs feature level 19.'}
         effect: {type: string, description: 'In the preview of a real failover: what the step would do now, with the switchovers that it would ask for.'}
         waitingFor: {type: string, description: 'What a running step waits for, in words. Lists of drills leave it out.', examples: [cached answers to expire]}
-        controls: {type: array, items: {type: string}, description: 'The IDs of the step''s controls, including those already lifted by a restore.'}
+        controls: {type: array, items: {type: string}, description: 'The IDs of the step''s controls, including those already ended by a restore.'}
         approvedBy: {type: array, items: {type: string}, description: Who approved it.}
         approvals: {type: integer, description: How many approvals the step needs.}
         approvedByNames: {type: array, items: {type: string}, description: 'The same list as `approvedBy`, with token names in place of token IDs.'}
@@ -6525,9 +6525,9 @@ components:
         due: {type: string, format: date-time, description: The scheduled time. Absent for manual runs.}
         practice: {type: boolean, description: 'This is a practice run, which changes nothing.'}
         real: {type: boolean, description: 'This is a real failover. Only such a run can be paused, and its drains outlast it.'}
-        drains: {type: array, items: {type: string}, description: 'For a real failover: the IDs of its drains that have not been lifted.'}
+        drains: {type: array, items: {type: string}, description: 'For a real failover: the IDs of its drains that have not ended.'}
         next: {type: array, items: {type: string}, description: 'For a real failover that has stalled, is paused or has ended: what an operator can do now, in sentences.'}
-        phase: {type: string, enum: [waiting-approval, preflight, lowering, draining, window, holding, running, paused, restoring, recovering, done, aborted, failed, skipped, expired], description: 'The current phase. In done and the phases listed after it, the run has ended, and all effects of a drill are lifted. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.'}
+        phase: {type: string, enum: [waiting-approval, preflight, lowering, draining, window, holding, running, paused, restoring, recovering, done, aborted, failed, skipped, expired], description: 'The current phase. In done and the phases listed after it, the run has ended, and all effects of a drill are over. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.'}
         over: {type: boolean, description: The run has ended.}
         finished: {type: boolean, x-omitempty: false, x-omitzero: false, description: 'The run has ended and its result is known, which can take some seconds longer. Its report can now be read, unless the run was skipped.'}
         met: {type: boolean, x-go-type: '*bool', description: 'Whether the run completed and its measured recovery time was within the plan''s `rto`. Absent until the run has finished, and if the plan has no `rto`.'}
@@ -6556,7 +6556,7 @@ components:
       type: object
       description: The key times of a report. A time is absent if it is unknown or the event did not happen.
       properties:
-        first: {type: string, format: date-time, description: 'For a failover: when the first probe failed, by the vantage''s clock. Absent if no vantage saw the failure begin.'}
+        first: {type: string, format: date-time, description: 'For an automatic failover: when the first probe failed, by the vantage''s clock. Absent if no vantage saw the failure begin.'}
         decided: {type: string, format: date-time, description: 'The time of the verdict, or of the step that started the evacuation.'}
         committed: {type: string, format: date-time, description: When a majority of nodes had the change in their logs.}
         published: {type: string, format: date-time, description: When the last node published the change.}
@@ -6567,16 +6567,16 @@ components:
       examples: [{"decided": "2026-01-02T03:04:05Z", "closed": "2026-01-02T03:04:36Z"}]
     Report:
       type: object
-      description: The report of a finished drill or a real failover.
+      description: The report of a finished drill, real failover or automatic failover.
       required: [id, kind, title, targets, result, at]
       properties:
-        id: {type: string, description: 'The run ID for a drill. For a failover, f plus the index at which the first endpoint left the answers. For a promotion, p plus that index.', examples: [d17]}
+        id: {type: string, description: 'The run ID for a drill or a real failover. For an automatic failover, f plus the index at which the first endpoint left the answers. For a promotion, p plus that index.', examples: [d17]}
         kind: {type: string, enum: [drill, failover], description: The kind of report.}
         title: {type: string, description: A one-line title.}
         drill: {type: string, description: The run ID.}
         plan: {type: string, description: The name of its plan.}
-        targets: {type: array, items: {type: string}, description: 'The targets that were evacuated, simulated as down, or failed.'}
-        result: {type: string, description: 'For a drill, the final phase. For a failover, recovered, or ended if some targets were still out 30 minutes after the TTL window. promoted means that another primary took over.', examples: [done]}
+        targets: {type: array, items: {type: string}, description: 'The targets that were evacuated, had a simulated outage, or failed.'}
+        result: {type: string, description: 'For a drill, the final phase. For an automatic failover, recovered, or ended if some targets were still out 30 minutes after the TTL window. promoted means that another primary took over.', examples: [done]}
         code: {type: string, description: Why the run did not succeed.}
         problem: {type: string, description: 'A readable explanation of `code`.'}
         actor: {type: string, description: Who started it.}
@@ -6587,11 +6587,11 @@ components:
         missing: {type: array, items: {type: string}, description: 'Nodes that were unreachable or have no record of the removal, as after a partition, and entries such as `the secondaries of example.com` for listed secondaries that had not followed. If there are any, the publish time, window close and achieved recovery time are unknown. A figure without data is absent from the report.'}
         at: {$ref: '#/components/schemas/ReportTimes'}
         outage: {$ref: '#/components/schemas/ReportOutage', x-go-type: '*ReportOutage'}
-        rto: {type: string, description: The plan's recovery time objective., examples: [1m30s]}
+        rto: {type: string, description: The plan's recovery target., examples: [1m30s]}
         achieved: {type: string, description: The time from the decision until the TTL window closed. Absent if it never closed., examples: [31s]}
         withoutPrimary: {type: string, description: The longest time that an affected database had no writable primary. Absent if there was no gap., examples: [4.2s]}
         met: {type: boolean, description: Whether the recovery time objective was met. Absent if there is nothing to compare., x-go-type: '*bool'}
-        checks: {type: array, items: {$ref: '#/components/schemas/DrillCheck'}, description: 'The preflight results. For a failover, the actions of safety rules that apply to automation.'}
+        checks: {type: array, items: {$ref: '#/components/schemas/DrillCheck'}, description: 'The preflight results. For an automatic failover, the actions of safety rules that apply to automation.'}
         steps: {type: array, items: {$ref: '#/components/schemas/DrillStepRun'}, description: 'The steps, in order.'}
         nodes: {type: array, items: {$ref: '#/components/schemas/ReportNode'}, description: 'When each node published the change, sorted by name.'}
         tail: {$ref: '#/components/schemas/Tail', x-go-type: '*Tail'}
@@ -6599,7 +6599,7 @@ components:
         residual: {$ref: '#/components/schemas/ReportResidual', x-go-type: '*ReportResidual'}
         timeline: {type: array, items: {$ref: '#/components/schemas/DrillNote'}, description: 'The events, oldest first.'}
         cut: {type: boolean, description: The report was truncated to fit 64 KiB.}
-        summary: {type: array, items: {type: string}, description: 'For a failover, sentences that say what failed and what it did to clients. Lists of reports omit it.'}
+        summary: {type: array, items: {type: string}, description: 'For an automatic failover, sentences that say what failed and what it did to clients. Lists of reports omit it.'}
         incidents: {type: array, items: {type: string}, description: 'For a failover, the IDs of its incidents.'}
         conclusion: {$ref: '#/components/schemas/ReportConclusion', x-go-type: '*ReportConclusion'}
       examples: [{"id": "d17", "kind": "drill", "title": "weekly", "targets": ["region/us-east"], "result": "done", "at": {}, "rto": "1m30s", "achieved": "31s", "met": true}]
@@ -6737,7 +6737,7 @@ components:
         degraded: {type: number, format: double, description: Some got servers that were failing or overloaded.}
         down: {type: number, format: double, description: 'Nothing worked for some or all clients, or controls on its endpoints left them no address.'}
         unknown: {type: number, format: double, description: 'No node was recording, as during an election, or too few vantages had voted for 30 s. Or the service had no monitor or verdict, did not exist, or was switched off by an operator.'}
-        available: {type: number, format: double, description: 'The share of the known time that it was up or on a fallback, from 0 to 1. Absent if no time is known.', x-go-type: '*float64'}
+        available: {type: number, format: double, description: 'The share of the known time that it was up or served elsewhere, from 0 to 1. Absent if no time is known.', x-go-type: '*float64'}
         unconfirmed: {type: number, format: double, description: 'The part of the known time in which no node was up to date, so that it comes from nodes that were cut off or had no leader.'}
         failovers: {$ref: '#/components/schemas/FailoverCost', x-go-type: '*FailoverCost'}
       examples: [{"from": "2026-01-02T00:00:00Z", "to": "2026-01-02T01:00:00Z", "up": 2900, "fallback": 70, "degraded": 0, "down": 30, "unknown": 600, "available": 0.99}]
@@ -6823,7 +6823,7 @@ components:
       examples: [{"leader": "ns2", "previous": "ns1"}]
     ReportSplit:
       type: object
-      description: Present if some nodes missed a failover, as when a region is lost together with its node.
+      description: Present if some nodes missed an automatic failover, as when a region is lost together with its node.
       required: [prompt, lost, movedText, lostText]
       properties:
         prompt: {type: array, items: {type: string}, description: The nodes that removed the endpoints in time.}
@@ -6834,7 +6834,7 @@ components:
       examples: [{"prompt": ["ns1", "ns2"], "lost": ["ns3"], "moved": "10s", "movedText": "10s after the first failure, for the clients of ns1, ns2", "lostText": "ns3 missed the decision, and may have served old answers until it returned"}]
     ReportOutage:
       type: object
-      description: For a failover, the time from the first failed probe to the end of the TTL window. A part that is absent was not measured.
+      description: For an automatic failover, the time from the first failed probe to the end of the TTL window. A part that is absent was not measured.
       properties:
         total: {type: string, description: 'The whole time. It ends earlier if the targets recovered first.', examples: [1m10s]}
         atLeast: {type: boolean, description: 'The total is a lower bound, because the first failure or the part of some node is unknown.'}
@@ -7216,7 +7216,7 @@ components:
         startsIn:
           $ref: '#/components/schemas/Duration'
           description: The delay before the control starts, up to 90 days. Immediate by default. Services with a TTL range lower their TTL ahead of the start.
-        expiresIn: {$ref: '#/components/schemas/Duration', description: 'Lift the control automatically this long after it starts, up to 10 years. By default it never expires.'}
+        expiresIn: {$ref: '#/components/schemas/Duration', description: 'End the control automatically this long after it starts, up to 10 years. By default it never expires.'}
         override: {type: array, items: {type: string}, description: 'The safety rules to override, as in X-Override.', examples: [[keep-two]]}
       examples: [{"target": "region/us-east", "action": "drain", "reason": "maintenance", "expiresIn": "2h"}]
     Control:
@@ -7255,7 +7255,7 @@ components:
             refused: at its start time it would have fully drained a service or broken a safety rule (see `problem`).
             ramping: being applied in steps.
             paused: held until the cause in `problem` clears.
-            returning: being lifted in steps.
+            returning: being ended in steps.
         problem: {type: string, description: 'Why the control was rejected, paused or reversed, why it gives way although it was not asked to, or why it is still active after expiring.'}
         code: {type: string, description: 'A stable code for `problem`. It is `no-destination` while a step or a scheduled drain waits for its clients to have a working server elsewhere. Absent if `problem` was stored below feature level 12.', examples: [step-refused]}
         override: {type: array, items: {type: string}, description: The safety rules that were overridden., examples: [[keep-two]]}
@@ -7271,7 +7271,7 @@ components:
         verdict: {$ref: '#/components/schemas/DrainVerdict', x-go-type: '*DrainVerdict'}
         window: {$ref: '#/components/schemas/Window'}
         handovers: {type: array, items: {$ref: '#/components/schemas/Handover'}, description: Drained primaries that have not been replaced yet.}
-        liftWarnings: {type: array, items: {type: string}, description: 'For the drain of a real failover: what to check before lifting it, with the databases under it that claim to be a primary, lag or are down.'}
+        liftWarnings: {type: array, items: {type: string}, description: 'For the drain of a real failover: what to check before you undrain, with the databases under it that claim to be a primary, lag or are down.'}
       examples: [{"id": "c17", "target": "region/us-east", "action": "drain", "reason": "maintenance", "actor": "0a1b2c3d", "createdAt": "2026-01-02T03:04:05Z", "phase": "in-force", "window": {"state": "drained", "publishedAt": "2026-01-02T03:04:06Z", "nodes": [{"node": "ns1", "id": "6f1c", "reachable": true, "publishedAt": "2026-01-02T03:04:05Z"}]}}]
     RampPlan:
       type: object
@@ -7298,7 +7298,7 @@ components:
             `load:pool/NAME>90` and `load:region/NAME>90` compare the load with a percentage of the capacity, and `latency:region/NAME>250ms` compares the median round-trip time.
             A condition that cannot be evaluated also pauses the ramp.
           examples: [['load:region/eu-central>90']]
-        backWhen: {type: array, maxItems: 20, items: {type: string}, description: 'Conditions, written as for `pauseWhen`, that reverse an unfinished ramp step by step and then lift the control. You cannot use this in a drill.', examples: [['signal:errors']]}
+        backWhen: {type: array, maxItems: 20, items: {type: string}, description: 'Conditions, written as for `pauseWhen`, that reverse an unfinished ramp step by step and then end the control. You cannot use this in a drill.', examples: [['signal:errors']]}
       examples: [{"over": "10m", "pauseWhen": ["load:region/eu-central>90"]}]
     Ramp:
       type: object
@@ -7914,7 +7914,7 @@ components:
       properties:
         id: {type: string, description: The ID that the control had.}
         target: {type: string, description: The endpoint or address.}
-        awaitsMachine: {type: boolean, description: 'It comes back if its machine registers again, unless you lift it.'}
+        awaitsMachine: {type: boolean, description: 'It comes back if its machine registers again, unless you end it.'}
       examples: [{"id": "c17", "target": "endpoint/web/i-1"}]
     TargetList:
       description: What a control can apply to.
@@ -8955,7 +8955,7 @@ components:
         document: {$ref: '#/components/schemas/Config', description: The new objects.}
         zone: {$ref: '#/components/schemas/ZoneSuggestion', x-go-type: '*ZoneSuggestion', description: 'The new zone, if none contains the name.'}
         changes: {type: array, description: 'A batch that creates the zone and the objects, and fails if one of them exists.', items: {$ref: '#/components/schemas/ChangeItem'}}
-        notes: {type: array, description: 'The place of each region, the steering, and how long a failover takes for new connections.', items: {type: string}}
+        notes: {type: array, description: 'The place of each region, the steering, and how long an automatic failover takes for new connections.', items: {type: string}}
         warnings: {type: array, description: 'What is probably unintended, here or in the zone.', items: {type: string}}
         steps: {type: array, description: What to do afterwards so that clients arrive., items: {$ref: '#/components/schemas/ProviderStep'}}
       examples: [{"name": "www.gtm.example.com", "document": {}, "changes": [], "notes": ["Region us-east exists already."], "warnings": [], "steps": []}]
@@ -9333,7 +9333,7 @@ components:
       properties:
         kind: {type: string, description: 'About services: `outage`, `panic`, `last-resort`, `cascading`, `bypassed` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `failover-paused`, `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
         tone: {$ref: '#/components/schemas/EndpointState', description: The state to draw it with.}
-        urgent: {type: boolean, description: 'Users are affected or on a fallback, or that cannot be ruled out.'}
+        urgent: {type: boolean, description: 'Users are affected or served elsewhere, or that cannot be ruled out.'}
         advice: {type: boolean, description: It is about the set-up and not about a fault.}
         summary: {type: string, description: 'What is wrong, and what has become of the clients.'}
         cause: {type: string, description: 'Why, such as the error of a probe, or who drained the target and for what reason.'}
@@ -9356,7 +9356,7 @@ components:
       description: A drill that has not ended, or a drain or other control.
       required: [kind, id, summary, detail, since, command]
       properties:
-        kind: {type: string, description: '`drill`, `failover`, or the action of a control.', examples: [drain]}
+        kind: {type: string, description: '`drill`, `failover` (a real failover), or the action of a control.', examples: [drain]}
         id: {type: string, description: The ID of the drill or control.}
         target: {type: string, description: The target of a control.}
         summary: {type: string, description: What it does.}
