@@ -41,7 +41,7 @@ func (s *server) GetVerdict(c *gin.Context, id string, params api.GetVerdictPara
 		s.writeError(c, apierr.Errorf(badRequest, `the parameter "floor" must be a rate of 0 or more, such as 0.5, not %v`, limit.Floor))
 		return
 	case !ok:
-		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no drain %q in the cluster; it may have expired or been lifted", id))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no drain %q in the cluster; it may have expired or been ended", id))
 		return
 	}
 

@@ -46,7 +46,7 @@ var (
 	})
 	NoSpareVantage = declare(Kind{
 		Code: "no-spare-vantage", Severity: warning,
-		Meaning: "A node or agent is missing, and the loss of another would stop failovers.",
+		Meaning: "A node or agent is missing, and the loss of another would stop automatic failovers.",
 		Remedy:  "Bring it back, or remove it.",
 	})
 	TooFewVantages = declare(Kind{
@@ -103,7 +103,7 @@ var (
 	})
 	LargePacketsLost = declare(Kind{
 		Code: "large-packets-lost", Severity: warning,
-		Meaning: "A link between nodes drops large packets, so changes and failovers may stall.",
+		Meaning: "A link between nodes drops large packets, so changes and automatic failovers may stall.",
 		Remedy:  "Correct the MTU, and let ICMP through.",
 	})
 	StateDiverged = declare(Kind{
@@ -260,7 +260,7 @@ var (
 	})
 	DiskSlow = declare(Kind{
 		Code: "disk-slow", Severity: warning,
-		Meaning: "A node's disk is so slow that it delays failovers and changes.",
+		Meaning: "A node's disk is so slow that it delays automatic failovers and changes.",
 		Remedy:  "Give it a faster disk, or move other work off this one.",
 	})
 	DataDeleted = declare(Kind{

@@ -65,7 +65,7 @@ const (
 	// may not read its replication status.
 	RoleAssumed Code = "role-assumed"
 	// NoStandby means that every replica of a working primary has lagged or stopped replicating for a minute, so a
-	// failover would lose writes. Drained replicas do not count, nor do those whose lag was never known.
+	// promotion would lose writes. Drained replicas do not count, nor do those whose lag was never known.
 	NoStandby Code = "no-standby"
 
 	// SidecarSilent means that the sidecar of a server that is up and has clients no longer reports.
@@ -83,7 +83,7 @@ const (
 	// PrivateAddress means that a flattened hostname puts a private or loopback address in public answers.
 	PrivateAddress Code = "private-address"
 	// Bypassed means that a monitor's `host` no longer leads to its service, or that a zone with services is no longer
-	// delegated to the nodes. Failovers and drains do not move those clients.
+	// delegated to the nodes. Automatic failovers and drains do not move those clients.
 	Bypassed Code = "bypassed"
 	// NameserverMoved means that a nameserver's records have the former address of a node.
 	NameserverMoved Code = "nameserver-moved"
@@ -92,7 +92,8 @@ const (
 	NameserverLocal Code = "nameserver-local"
 	// NodeUnlisted means that a zone's NS records list some nodes, but leave out another.
 	NodeUnlisted Code = "node-unlisted"
-	// StaticSecondary means that a listed secondary of a zone with services does not follow failovers and drains.
+	// StaticSecondary means that a listed secondary of a zone with services does not follow automatic failovers and
+	// drains.
 	StaticSecondary Code = "static-secondary"
 )
 

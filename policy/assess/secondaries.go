@@ -31,7 +31,7 @@ func StaticSecondaries(s *policy.State) (list []NameserverFinding) {
 	k := StaticSecondary.Kind()
 	for t, names := range zones {
 		f := newFinding(StaticSecondary, "")
-		f.Text = fmt.Sprintf("The secondaries of %s do not follow failovers and drains, so their clients stay at failed servers", dnszone.List(names, len(names)))
+		f.Text = fmt.Sprintf("The secondaries of %s do not follow automatic failovers and drains, so their clients stay at failed servers", dnszone.List(names, len(names)))
 
 		command := strings.ReplaceAll(k.Command, "{name}", wording.ShellQuote(names[0].String()))
 		if t.Name != names[0].String() {

@@ -54,15 +54,15 @@ func SiteRiskOf(members []policy.Member) (risk SiteRisk, ok bool) {
 		risk.Summary = fmt.Sprintf("Regions %s and %s each hold half of the voters", regions[0], regions[1])
 	}
 
-	risk.Effect = "if " + lost + " is lost, there is no majority: changes, drains, drills and failover plans stop, and so do " +
+	risk.Effect = "if " + lost + " is lost, there is no majority: changes, drains, drills and real failovers stop, and so do " +
 		"writers with unconfirmed: refuse. Clients still fail over, other writers follow a promotion, and pages are sent"
 	for _, region := range regions {
 		if without[region].Left == 0 && edges[region] < allEdges {
-			risk.Effect = "if " + region + " is lost, no voter is left: changes, drains, drills and failover plans stop, and no page " +
+			risk.Effect = "if " + region + " is lost, no voter is left: changes, drains, drills and real failovers stop, and no page " +
 				"reports that. The edges still answer DNS, and fail over by themselves"
 		}
 		if len(serving) == 1 && serving[region] {
-			risk.Effect = "if " + region + " is lost, there is no majority and no nameserver: DNS, failover, changes and drains all stop"
+			risk.Effect = "if " + region + " is lost, there is no majority and no nameserver: DNS, automatic failover, changes and drains all stop"
 			risk.Next = "Spread the nodes over three regions, with nameservers in at least two"
 		}
 	}

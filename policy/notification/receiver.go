@@ -107,7 +107,7 @@ type Route struct {
 //     The key is `bypass/host/NAME` or `bypass/zone/NAME`.
 //   - control, critical: A scheduled drain [was refused](/docs/operate/troubleshooting#a-scheduled-drain-was-refused) when
 //     it was due. The key is `refused/control/ID`.
-//   - control, info: A drain starts, is lifted or expires.
+//   - control, info: A drain starts, is ended or expires.
 //   - safety, warning: A change is rejected as unsafe.
 //   - member, critical: A node or agent is silent for 10 s, or is removed.
 //   - member, critical: `meridian cluster check` has another critical [alarm](/docs/reference/alarms). All nodes and

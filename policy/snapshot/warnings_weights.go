@@ -14,14 +14,14 @@ func (svc *Service) idleWeightWarnings(tree *steer.Tree) (list []string) {
 	for _, n := range tree.Ordered {
 		if idle := idleWeights(n); idle != nil {
 			list = append(list, fmt.Sprintf("service %s: the weight of %s has no effect, because %s uses weights only among children at one place; "+
-				"use weighted to divide clients by weight, or failover to keep a reserve", svc.ID, strings.Join(idle, " and of "), n.Kind))
+				"use weighted to divide clients by weight, or a failover branch to keep a reserve", svc.ID, strings.Join(idle, " and of "), n.Kind))
 		}
 	}
 
 	if slices.ContainsFunc(tree.Pools, hasWeight) {
 		for _, p := range appendServedReserves(nil, tree.Root) {
 			list = append(list, fmt.Sprintf("service %s: pool %s gets clients although its servers have weight 0, because a server's weight has no effect outside its pool; "+
-				"to keep the pool in reserve, put it last in a failover", svc.ID, p.Name))
+				"to keep the pool in reserve, put it last in a failover branch", svc.ID, p.Name))
 		}
 	}
 	return list

@@ -128,7 +128,7 @@ Commands that change the cluster take --dry-run and print how to undo the change
 are cut to fit a terminal, but not in a pipe; -o json and -o yaml show everything. Status
 words are coloured on a terminal unless NO_COLOR=1 or TERM=dumb is set.
 
-Exit codes: 0 success, 1 error, 2 a plan has changes or a check found problems.
+Exit codes: 0 success, 1 error, 2 a preview has changes or a check found problems.
 meridian cluster check uses monitoring plugin codes instead.`,
 	}
 }

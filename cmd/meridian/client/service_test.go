@@ -36,7 +36,7 @@ func TestCreateCommands(t *testing.T) {
 	run(create+"web.gtm.example.org --place dc2=FRA", cli.ExitError, "must name the region of a --server")
 	run(create+"web.gtm.example.org --server dc2=10.0.0.1", cli.ExitError, "--place REGION=PLACE: neither its name")
 	run(create+"web.gtm.example.org --server dc2=10.0.0.1,10.0.0.2 --place dc2=FRA", cli.ExitOK,
-		"Region us-east exists already", "Region dc2 is near Frankfurt", "A failover takes up to about 41s for new connections",
+		"Region us-east exists already", "Region dc2 is near Frankfurt", "An automatic failover takes up to about 41s for new connections",
 		"until one side closes them; see /docs/start/prepare",
 		"+ monitor/web-2\n", "gtm.example.org. 3600 NS ns3.gtm.example.org.", "ns3.gtm.example.org. 3600 A 192.0.2.3",
 		"www.example.org. 60 CNAME web.gtm.example.org.")

@@ -259,7 +259,7 @@ func (b *builder) describeFailover(m *monitor.Monitor, sites []*site) {
 	}
 
 	detection, ttl := m.DetectionTime(1), units.Duration(serviceTTL*time.Second)
-	b.note("A failover takes up to about %s for new connections: %s to detect the failure, and %s for cached answers to expire.",
+	b.note("An automatic failover takes up to about %s for new connections: %s to detect the failure, and %s for cached answers to expire.",
 		(detection + ttl).Brief(), detection.Brief(), ttl.Brief())
 	b.note("Open connections stay on a failed server until one side closes them; %s.", seePrepare)
 }

@@ -61,7 +61,7 @@ export default {
         await link('New outgoing transfer')
         await f.fill({ Name: 'bind', Secondaries: `127.0.0.1:${port}` })
         await f.pick('Zones', 'example.com')
-        await page.getByLabel('Pass failovers and drains').check()
+        await page.getByLabel('Pass automatic failovers and drains').check()
         const box = await s.open(page, 'New TSIG key')
         await f.fill({ 'Key name': 'move' }, box)
         await s.look(page, 'new key')

@@ -126,7 +126,7 @@ func enableTransfer(cmd *cobra.Command, g *cli.GlobalFlags, given api.ZoneTransf
 
 	return cli.SendWrite(cmd, g, call, fmt.Sprintf("Enabled transfers of %s to %s.", cli.ShortList(t.Zones), who), func(out io.Writer) {
 		if t.FollowHealth {
-			fmt.Fprintln(out, "The secondaries follow failovers and drains.")
+			fmt.Fprintln(out, "The secondaries follow automatic failovers and drains.")
 		} else {
 			fmt.Fprintln(out, "To pass automatic failovers and drains on to the secondaries, add --follow-health.")
 		}

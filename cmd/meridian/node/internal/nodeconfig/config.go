@@ -132,7 +132,8 @@ type Cluster struct {
 	// cluster.
 	WaitForPeers bool `json:"waitForPeers,omitempty"`
 	// RaftMultiplier multiplies Raft's timeouts: 1 to 20. The default suits
-	// [links between continents](/docs/operate/nodes#slow-links). A higher value delays failover when the leader is lost.
+	// [links between continents](/docs/operate/nodes#slow-links). A higher value delays automatic failover when the
+	// leader is lost.
 	// Default `1`.
 	RaftMultiplier float64 `json:"raftMultiplier,omitempty"`
 	// UpgradeAfter is how long every member must have run a newer version before this node, as the leader,

@@ -96,7 +96,7 @@ export function SecondaryZones() {
   return (
     <ZonesPage
       tab="secondary"
-      lead="Meridian copies these zones from your other nameservers, and can add health checks and failover to hostnames in them."
+      lead="Meridian copies these zones from your other nameservers, and can add health checks and automatic failover to hostnames in them."
       actions={
         rows.length > 0 && (
           <>

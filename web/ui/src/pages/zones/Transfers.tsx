@@ -121,7 +121,7 @@ export function Secondaries({ zone }: { zone: string }) {
   return (
     <Panel
       title="Secondaries"
-      note={`Meridian serves serial ${status.serial}. Failovers and drains ${status.followHealth ? 'are' : 'are not'} passed on to these secondaries.`}
+      note={`Meridian serves serial ${status.serial}. Automatic failovers and drains ${status.followHealth ? 'are' : 'are not'} passed on to these secondaries.`}
       actions={
         <Go to="/zones" search={{ tab: 'transfers' }}>
           Outgoing transfers

@@ -146,7 +146,7 @@ export function ZoneTransferForm() {
     },
     {
       key: 'followHealth',
-      label: 'Pass failovers and drains on to the secondaries',
+      label: 'Pass automatic failovers and drains on to the secondaries',
       type: 'flag',
       help: 'If you leave this off, secondary nameservers keep sending clients to servers that are down or drained.',
     },

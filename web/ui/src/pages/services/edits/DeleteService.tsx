@@ -42,7 +42,7 @@ export default function DeleteService({
       )}
       <Checkbox
         label="Keep its current answers as records"
-        description="The hostname keeps resolving from static DNS records, without health checks or failover."
+        description="The hostname keeps resolving from static DNS records, without health checks or automatic failover."
         checked={keepRecords}
         onChange={(e) => setKeepRecords(e.currentTarget.checked)}
       />
