@@ -21,7 +21,8 @@ func serverCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "server",
 		Short: "List, add, replace and remove the servers behind your services",
 		Long: `A server is a machine or load balancer that your services send clients to. These commands
-find it by its address, and edit the pools for you, in one change that meridian undo reverses.
+find it by its address, its name or POOL/NAME, and edit all its pools for you, in one change
+that meridian undo reverses.
 
 To take a server out for a while, use meridian drain ADDRESS. For Meridian's own nodes, see
 meridian cluster and meridian serve.`,
@@ -43,8 +44,10 @@ for only some of them; --service shows what one of them sees. JOBS shows what th
 sidecar does, and whether it is silent or failing.`,
 		Example: "  meridian server list\n  meridian server list --service www.gtm.example.com\n  meridian server list 192.0.2.10 -o json",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			filter.Address = cmp.Or(args...)
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if filter.Address, err = resolveServer(cmd.Context(), g, cmp.Or(args...)); err != nil {
+				return err
+			}
 			return listServers(cmd, g, filter)
 		},
 	}
@@ -138,6 +141,44 @@ func jobsText(jobs *api.ServerJobs) string {
 	return fmt.Sprintf("%s (%s)", jobs.State, strings.Join(jobs.Names, ", "))
 }
 
+// resolveServer returns the addresses or the hostname of the server that text names, with or without its pool. Text that
+// is an address or a server's hostname stays as it is, and so does an unknown hostname, for the node to judge.
+func resolveServer(ctx context.Context, g *cli.GlobalFlags, text string) (string, error) {
+	if text == "" || (cli.LooksLikeHost(text) && cli.AddressTarget(text) != text) {
+		return text, nil
+	}
+
+	conn, err := g.Connect()
+	if err != nil {
+		return "", err
+	}
+	if cli.LooksLikeHost(text) && conn.HostnameTarget(ctx, text) != "" {
+		return text, nil
+	}
+
+	target, err := g.ResolveTarget(ctx, text, cli.Kinds{"endpoint", "address"})
+	switch address, isAddress := strings.CutPrefix(target, "address/"); {
+	case isAddress:
+		return address, nil
+	case err != nil && cli.LooksLikeHost(text) && !errors.Is(err, cli.ErrAmbiguous):
+		return text, nil
+	case err != nil:
+		return "", err
+	}
+
+	list, _, err := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, nil)))
+	if err != nil {
+		return "", err
+	}
+
+	for _, s := range list.Items {
+		if s.Address != "" && slices.Contains(s.Endpoints, target) {
+			return s.Address, nil
+		}
+	}
+	return "", fmt.Errorf("%s is not a server with an address; see meridian server list", target)
+}
+
 // serverAddresses lists the servers, for completion.
 func serverAddresses(ctx context.Context, conn *cli.Connection) (addresses []string) {
 	list, _, _ := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, nil)))
@@ -206,12 +247,16 @@ A drain of the old address does not cover the new one; the command warns of that
   meridian server replace 192.0.2.10 192.0.2.20 --service www.gtm.example.com --dry-run
   meridian server replace 192.0.2.10+2001:db8::10 192.0.2.20+2001:db8::20`,
 		ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if len(args) != 2 {
 				return errors.New("give the old and the new address, as in: meridian server replace 192.0.2.10 192.0.2.20")
 			}
 
-			e.outline.Address, e.outline.NewAddress = args[0], args[1]
+			if e.outline.Address, err = resolveServer(cmd.Context(), g, args[0]); err != nil {
+				return err
+			}
+
+			e.outline.NewAddress = args[1]
 			return e.run(cmd, g)
 		},
 	}
@@ -234,8 +279,10 @@ meridian service delete. To take a server out only for a while, use meridian dra
 		Example:           "  meridian server remove 192.0.2.11\n  meridian server remove 192.0.2.11 --service www.gtm.example.com --yes",
 		Args:              cli.ExactlyOneArg("ADDRESS", "from meridian server list"),
 		ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			e.outline.Address = args[0]
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if e.outline.Address, err = resolveServer(cmd.Context(), g, args[0]); err != nil {
+				return err
+			}
 			return e.run(cmd, g)
 		},
 	}

@@ -68,3 +68,52 @@ func TestAnAmbiguousNameChangesNothing(t *testing.T) {
 	wantOutput(t, addr, "describe 192.0.2.11", 0, "address/192.0.2.11\n", "pool/us-east", "pool/web-us-east")
 	wantOutput(t, addr, "probe web-eu", 1, `"web-eu" is pool/web-eu, but only these kinds`)
 }
+
+func TestServerCommandsTakeAName(t *testing.T) {
+	t.Parallel()
+	addr := apiServer(t, loadedNode(t)).URL
+	pool := "pools: [{name: more, region: us-east, endpoints: [{name: web1.prod, address: 192.0.2.21}, " +
+		"{name: lb.example.net, address: 192.0.2.22}, {name: lb, hostname: lb.example.net}]}]"
+	if out, code := runLine(t, addr, "apply -f - --yes", pool); code != 0 {
+		t.Fatal(out)
+	}
+
+	for name, address := range map[string]string{
+		"b": "192.0.2.12", "web-us-east/a": "192.0.2.11", "endpoint/web-us-east/a": "192.0.2.11", "address/192.0.2.11": "192.0.2.11",
+		"web1.prod": "192.0.2.21", "lb": "lb.example.net", "lb.example.net": "more/lb",
+	} {
+		for _, line := range []string{"server list @", "server remove @ --dry-run", "server replace @ 192.0.2.99 --dry-run"} {
+			got, code := runLine(t, addr, strings.Replace(line, "@", name, 1), "")
+			if want, _ := runLine(t, addr, strings.Replace(line, "@", address, 1), ""); got != want || code != 0 {
+				t.Errorf("%s exits with %d for %s, and prints\n%s\nwant 0 and, as for %s,\n%s", line, code, name, got, address, want)
+			}
+		}
+	}
+
+	wantOutput(t, addr, "server remove a --yes", 1, `"a" is ambiguous`, "web-eu/a", "web-us-east/a")
+	wantOutput(t, addr, "server remove web-eu --yes", 1, `"web-eu" is pool/web-eu, but only`)
+	wantOutput(t, addr, "server remove pool/web-eu --yes", 1, "pool/web-eu is not a server")
+	wantOutput(t, addr, "server remove gone.example.net --yes", 1, "no server has the address gone.example.net")
+}
+
+func TestAScopeCanBeANameAlone(t *testing.T) {
+	t.Parallel()
+	addr := apiServer(t, loadedNode(t)).URL
+
+	wantOutput(t, addr, "token create ci --role editor --scope us-east --scope example.com --scope web --scope pool/later", 0, "region/us-east")
+	wantOutput(t, addr, "token list", 0, "region/us-east", "zone/example.com", "monitor/web", "pool/later")
+
+	if out, code := runLine(t, addr, "user add anna --role editor --scope www.example.com", "correct horse battery\n"); code != 0 {
+		t.Fatal(out)
+	}
+	wantOutput(t, addr, "user list", 0, "service/www.example.com")
+
+	if out, code := runLine(t, addr, "apply -f - --yes", "pools: [{name: web, region: us-east, endpoints: [{name: x, address: 192.0.2.21}]}]"); code != 0 {
+		t.Fatal(out)
+	}
+	wantOutput(t, addr, "token create other --role editor --scope web", 1, `"web" is ambiguous`, "monitor/web", "pool/web")
+
+	for _, text := range []string{"nothing", "192.0.2.12", "gcp", "*"} {
+		wantOutput(t, addr, "token create other --role editor --scope "+text, 1, `"`+text+`" is not a scope`)
+	}
+}

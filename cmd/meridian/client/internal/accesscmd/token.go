@@ -53,7 +53,7 @@ zone/NAME, service/NAME, region/NAME (including its availability zones and serve
 pool/NAME (including its servers). Wildcards match a whole kind (pool/*), a prefix
 (pool/us-*) or subdomains (zone/*.example.com). A scoped editor also needs secret/NAME to
 attach that secret to a pool or a switchover, or to change where it is sent, but not to use
-it as a ca or pin.
+it as a ca or pin. A name alone, such as us-east, will do if only one object has it.
 
 monitor/NAME allows what service create --check writes, at no faster rate, unless a pool
 outside the scopes uses the monitor. With service/ and pool/ scopes, that is enough for
@@ -84,6 +84,10 @@ reboot/POOL, the other servers of that pool can drain themselves for a reboot.`,
 
 			conn, err := g.Connect()
 			if err != nil {
+				return err
+			}
+
+			if err := resolveScopes(cmd, g, conn, body.Scopes); err != nil {
 				return err
 			}
 

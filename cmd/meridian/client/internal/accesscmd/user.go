@@ -59,6 +59,10 @@ create --help.`,
 				return err
 			}
 
+			if err := resolveScopes(cmd, g, conn, scopes); err != nil {
+				return err
+			}
+
 			user := api.UserWrite{Name: args[0], Role: api.Role(role), Scopes: scopes, Password: cli.SecretPlaceholder}
 			call := func() (*http.Response, error) { return conn.CreateUser(cmd.Context(), nil, user) }
 			if done, err := dryRun.Preview(cmd, g, conn, call); done {

@@ -153,6 +153,8 @@ func explain(err error) error {
 		return explained{"the token is unknown, revoked or expired; to enter another, run sudo meridian sidecar setup", err}
 	case hasCode(err, message.NoRoute):
 		return explained{"the node is too old for sidecars; upgrade the cluster", err}
+	case isUnknownServer(err):
+		return explained{err.Error() + ". Set server (--server) to an address, a hostname or POOL/NAME; a name alone will not do", err}
 	}
 	return err
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -167,6 +168,16 @@ func TestIdentity(t *testing.T) {
 		if got, _ := (&Config{Server: server}).Identity(); fmt.Sprint(got) != want {
 			t.Errorf("%s: got %v, want %s", server, got, want)
 		}
+	}
+}
+
+func TestUnknownServerIsToldHowToSpellIt(t *testing.T) {
+	_, cfg := startNode(t, map[string]any{"check-in": api.Problem{Status: 404, Kind: "not-found", Code: message.UnknownEndpoint}})
+	cfg.Server, cfg.Pools, cfg.CloseCommand = "web1", nil, "true"
+
+	_, err := newSidecar(t, cfg).checkIn(t.Context())
+	if !isUnknownServer(err) || !strings.Contains(err.Error(), "(--server) to an address, a hostname or POOL/NAME") {
+		t.Errorf("got %v, want the node's refusal with the forms of --server", err)
 	}
 }
 
