@@ -50,7 +50,7 @@ func executeOrGuess(root *cobra.Command, args []string, execute func(args []stri
 }
 
 // guessAt returns what a command line that leads to cmd would mean if cmd refused it, or nil. It takes a subject and a
-// verb in either order, and then a name. A guess that would change something is only advice.
+// verb or an action in either order, and then a name. A guess that would change something is only advice.
 func guessAt(cmd *cobra.Command, args []string) *guess {
 	words, rest := leadingWords(cmd, args)
 	if len(words) == 0 {
@@ -63,8 +63,17 @@ func guessAt(cmd *cobra.Command, args []string) *guess {
 		return &guess{args: slices.Concat([]string{group}, words[1:], rest)}
 	}
 
+	depth := strings.Count(cmd.CommandPath(), " ")
+	if a, prefix, used := parseAction(words); used > depth {
+		return a.guess(words, used, prefix, rest)
+	}
+
 	s, v, used := parseGuess(words)
-	if depth := strings.Count(cmd.CommandPath(), " "); used <= depth { // a real command, with mistaken arguments
+	switch {
+	case used > depth:
+	case depth > 0 && len(words) == depth+1:
+		return guessAtName(cmd, s, words, rest)
+	default: // a real command, with mistaken arguments
 		return nil
 	}
 
@@ -81,12 +90,17 @@ func guessAt(cmd *cobra.Command, args []string) *guess {
 	case name != "" && !placeholder.MatchString(lines):
 		return &guess{advice: adviceFor(words[:used+1], lines, "")}
 	default:
-		line := strings.Fields(lines)
-		for i := range line {
-			line[i] = placeholder.ReplaceAllLiteralString(line[i], name)
-		}
-		return &guess{args: slices.Concat(line, more, rest)}
+		return &guess{args: slices.Concat(withName(lines, name), more, rest)}
 	}
+}
+
+// withName returns the words of a command line, with name in the place of its placeholder.
+func withName(line, name string) []string {
+	words := strings.Fields(line)
+	for i := range words {
+		words[i] = placeholder.ReplaceAllLiteralString(words[i], name)
+	}
+	return words
 }
 
 // leadingWords splits a command line into its first arguments and the rest. It stops at a flag that cmd does not have,
@@ -142,6 +156,9 @@ func parseGuess(words []string) (s subject, v verb, used int) {
 	if used > 0 && used < len(words) {
 		if v, ok := verbs[words[used]]; ok {
 			return s, v, used + 1
+		}
+		if words[used] == "health" { // a subject too, so it is a verb only here
+			return s, read, used + 1
 		}
 	}
 	return s, read, used

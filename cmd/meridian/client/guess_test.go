@@ -23,6 +23,12 @@ func TestGuessedReadsPrintWhatTheCommandDoes(t *testing.T) {
 		"get incidents": "incidents", "incidents list": "incidents", "failover plans": "drill plans",
 		"region list": "get regions", "pools": "get pools", "tokens list": "token list",
 		"ls": "service list", "show us-east": "describe region/us-east", "describe pool web-eu": "describe pool/web-eu",
+		"status us-east": "describe us-east", "status www.example.com -o json": "describe www.example.com -o json",
+		"service www.example.com": "describe service/www.example.com", "server 192.0.2.11": "get health 192.0.2.11",
+		"zone example.com": "get zones example.com", "server health": "server list", "cluster health": "cluster status",
+		"server probe 192.0.2.11": "probe 192.0.2.11", "probe server b": "probe b", "ping b": "probe b",
+		"service explain www.example.com --client country/US": "explain www.example.com --client country/US",
+		"validate -f no-such-file":                            "check -f no-such-file",
 	} {
 		got, code := runLine(t, addr, guessed, "")
 		if want, wantCode := runLine(t, addr, real, ""); got != want || code != wantCode {
@@ -50,6 +56,28 @@ func TestGuessedChangesOnlyNameTheCommand(t *testing.T) {
 		"drain cancel us-east --reason r":      "meridian undrain us-east",
 		"zones delete example.com --yes":       "meridian zone delete",
 		"source delete x":                      "meridian source forget x",
+		"drill leave-us":                       "meridian drill start leave-us",
+		"failover leave-us --reason r":         "meridian failover start leave-us",
+		"plan run leave-us":                    "meridian drill start leave-us",
+		"run leave-us":                         "meridian failover start leave-us",
+		"start drill leave-us":                 "meridian drill start leave-us",
+		"failover resume d17":                  "meridian failover retry d17",
+		"failback us-east":                     "meridian undrain us-east",
+		"abort d17":                            "meridian drill abort d17",
+		"server drain 192.0.2.11 --reason r":   "meridian drain 192.0.2.11 --reason TEXT",
+		"region drain us-east --reason r":      "meridian drain region/us-east --reason TEXT",
+		"drain region us-east --reason r":      "meridian drain region/us-east --reason TEXT",
+		"pool undrain pool/web-eu":             "meridian undrain pool/web-eu",
+		"server enable":                        "meridian undrain TARGET",
+		"disable us-east":                      "meridian drain us-east",
+		"simulate outage us-east":              "meridian drill start --outage us-east",
+		"region force us-east --reason r":      "meridian force down region/us-east",
+		"check meridian.yaml":                  "meridian check -f meridian.yaml",
+		"apply meridian.yaml":                  "meridian apply -f meridian.yaml",
+		"server b":                             "meridian get health b",
+		"drill strat":                          `unknown command "strat"`,
+		"status --verbos":                      "unknown flag",
+		"drain us-east --reasn r":              "unknown flag",
 		"user remove":                          "needs exactly one NAME",
 		"zone craete":                          `unknown command "craete"`,
 		"residul":                              "residual",
@@ -98,12 +126,20 @@ func TestEveryGroupAnswersTheCommonVerbs(t *testing.T) {
 
 func TestGuessesLeadToRealCommands(t *testing.T) {
 	root := Command("v0.0.0", "", &cobra.Command{Use: "join", Run: func(*cobra.Command, []string) {}})
-	for _, s := range append(slices.Clone(subjects), anySubject) {
+	all := append(slices.Clone(subjects), anySubject)
+	for _, a := range actions {
+		all = append(all, subject{show: a.read, update: a.advice})
+	}
+	for _, a := range strayNames {
+		all = append(all, subject{show: a.read, update: a.advice})
+	}
+
+	for _, s := range all {
 		for i, lines := range []string{s.list, s.show, s.add, s.update, s.remove, s.end} {
 			for line := range strings.Lines(lines) {
 				line, _, _ = strings.Cut(line, "#")
 				cmd, rest, err := root.Find(strings.Fields(line))
-				if err != nil || !cmd.Runnable() || (cmd.HasSubCommands() && len(rest) > 0) {
+				if err != nil || !cmd.Runnable() || (cmd.HasSubCommands() && len(rest) > 0 && !strings.HasPrefix(rest[0], "--")) {
 					t.Errorf("%q is not a command", line)
 					continue
 				}

@@ -62,6 +62,7 @@ var anySubject = subject{
 	list: "service list", show: "describe {NAME}", update: editDocument,
 	add:    "service create --help\nserver add --help\napply -f FILE  # any other object",
 	remove: "service delete {NAME}\nserver remove {ADDRESS}\ndelete {OBJECT}  # any other object",
+	end:    "drill abort {ID}\nfailover abort {ID}\nundrain {TARGET}  # end its drain",
 }
 
 // subjects lists what users name. Of two with the same name, the first counts.
