@@ -16,6 +16,9 @@ import (
 // drainedWord is what an ordinary drain does to its servers.
 const drainedWord = "drained"
 
+// unmeasuredWords ends the label of drained servers whose health is unknown.
+const unmeasuredWords = ", and not measured"
+
 // A Labeler words the states of servers under controls, so that no control hides a failure. The status, the tables and
 // the UI all show its words. It is not safe for concurrent use.
 type Labeler struct {
@@ -91,7 +94,7 @@ func (n probeCount) drainedLabel(held string) *api.StateLabel {
 	case n.unmonitored == n.all:
 		label.Text += ", and not monitored"
 	case n.up+n.unmonitored < n.all:
-		label.Text += ", and not measured"
+		label.Text += unmeasuredWords
 	case held != drainedWord:
 		label.Text = "up, but " + held
 	}

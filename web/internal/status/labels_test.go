@@ -180,3 +180,15 @@ func TestFailoverReasonIsQuoted(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusSaysThatADrainedServerIsNotMeasured(t *testing.T) {
+	for probed, want := range map[policy.Status]string{policy.Up: "us is drained", policy.Unknown: "us is drained, and not measured"} {
+		s := stateWith(probed)
+		s.Controls.Set("c1", policy.Control{ID: "c1", Action: policy.Drain, Target: "region/us"})
+
+		work, _ := runningWork(s, compile(t, s), time.Time{}, time.Time{})
+		if work[0].Summary != want {
+			t.Errorf("the drain of a server that is %s: got %q, want %q", probed, work[0].Summary, want)
+		}
+	}
+}

@@ -95,7 +95,7 @@ func controlSummary(l *Labeler, c *policy.Control) string {
 
 	label := l.Control(c, s.CoveredEndpoints(c.Selection()))
 	drained := drainedWord
-	if label != nil && (label.Tone != toneDrained || l.Failover(c.ID) != "") {
+	if label != nil {
 		drained = label.Text
 	}
 
@@ -121,7 +121,7 @@ func controlSummary(l *Labeler, c *policy.Control) string {
 	case c.Binding != nil && c.Binding.GoneAt != 0:
 		return subject + " has left its pool, and stays drained if it returns"
 	case c.Local():
-		return subject + " is " + drained + " on this node only"
+		return subject + " is " + strings.Replace(drained, drainedWord, drainedWord+" on this node only", 1)
 	}
 	return subject + " is " + drained
 }
@@ -183,6 +183,7 @@ func (v *survey) describeControl(f *finding, p *problem) {
 	all := len(v.servers.Names(f.endpoints()...))
 	down := len(v.servers.Names(byStatus[policy.Down]...))
 	deadAddresses := snapshot.DeadAddresses(v.addressesOf(byStatus[policy.Up]))
+	label := v.labels.Control(c, v.snap.State.CoveredEndpoints(c.Selection()))
 
 	switch {
 	case c.Action == policy.ForceUp:
@@ -199,7 +200,7 @@ func (v *survey) describeControl(f *finding, p *problem) {
 		p.Next = fmt.Sprintf("%s %s down. After the repair", countOf(down, all, "server"), verb(down, "is", "are"))
 	case deadAddresses != "":
 		p.Next = "It is up, but " + deadAddresses + ". After the repair"
-	case byStatus[policy.Unknown] != nil:
+	case byStatus[policy.Unknown] != nil, label != nil && strings.HasSuffix(label.Text, unmeasuredWords):
 		p.Next = "If the work is done"
 	default:
 		p.Next = "It is healthy. If the work is done"
@@ -209,7 +210,7 @@ func (v *survey) describeControl(f *finding, p *problem) {
 	if f.Effect != assess.ServesErrors {
 		p.Tone = toneDrained
 	}
-	if label := v.labels.Control(c, v.snap.State.CoveredEndpoints(c.Selection())); label != nil && label.Tone != toneDrained {
+	if label != nil && label.Tone != toneDrained {
 		p.Tone = label.Tone
 	}
 }
