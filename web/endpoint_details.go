@@ -103,10 +103,17 @@ func degradedSince(h *policy.EndpointHealth, logged assess.Logged) time.Time {
 	return since
 }
 
-// stateSince returns when an endpoint entered its state. An unreliable one may have gone down and up many times since.
+// stateSince returns when an endpoint entered its state, or the zero time if that is unknown. An unreliable one may have
+// gone down and up many times since. One that is down and drained has been so since the later of the two.
 func stateSince(state *policy.State, h *policy.EndpointHealth) time.Time {
-	if drain := drainOf(state, h); drain != nil {
+	drain := drainOf(state, h)
+	switch {
+	case drain != nil && h.Measured == policy.Down && h.Since.After(clockTime(drain.Since())):
+		return h.Since
+	case drain != nil:
 		return clockTime(drain.Since())
+	case h.Effective != h.Measured.String(): // h.Since dates the measured status
+		return forcedSince(state, h)
 	}
 
 	for i := range h.Checks {
@@ -115,6 +122,16 @@ func stateSince(state *policy.State, h *policy.EndpointHealth) time.Time {
 		}
 	}
 	return h.Since
+}
+
+// forcedSince returns when an endpoint's simulated outage or forced state began, or the zero time if it has none.
+func forcedSince(state *policy.State, h *policy.EndpointHealth) time.Time {
+	for _, id := range h.Controls {
+		if c := state.Controls.Ref(id); c != nil && (c.Action == policy.ForceDown || c.Action == policy.ForceUp) {
+			return clockTime(c.Since())
+		}
+	}
+	return time.Time{}
 }
 
 // drainOf returns the control that has drained an endpoint, or nil if it is not drained.

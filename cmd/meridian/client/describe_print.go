@@ -69,8 +69,8 @@ func (d *objectDescription) print(cmd *cobra.Command) error {
 				return err
 			}
 		} else if rows := ballotRows(d.Health); len(rows) > 0 {
-			fmt.Fprintln(w, "\nVotes")
-			cli.PrintTable(w, []string{"SERVER", "MONITOR", "STATUS", "VOTES"}, rows)
+			fmt.Fprintln(w, "\nVotes at the last decision (SEEN BY above is from now)")
+			cli.PrintTable(w, []string{"SERVER", "MONITOR", "STATUS", "SINCE", "VOTES"}, rows)
 		}
 	}
 
@@ -97,7 +97,8 @@ func trimSamples(h api.EndpointHealth) api.EndpointHealth {
 func ballotRows(list []api.EndpointHealth) (rows [][]string) {
 	for _, h := range list {
 		for _, c := range h.Checks {
-			rows = append(rows, []string{policy.EndpointPath(h.Endpoint), c.Monitor, string(c.Verdict.Status), cli.OrDash(ballotText(c.Verdict.Ballots))})
+			v := c.Verdict
+			rows = append(rows, []string{policy.EndpointPath(h.Endpoint), c.Monitor, string(v.Status), sinceText(v.SinceAt), cli.OrDash(ballotText(v.Ballots))})
 		}
 	}
 	return rows

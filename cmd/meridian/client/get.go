@@ -179,10 +179,15 @@ func runGet(cmd *cobra.Command, g *cli.GlobalFlags, args, names []string, record
 	if k.name == "health" && len(args) == 2 && cli.LooksLikeHost(args[1]) {
 		return getServerHealth(cmd, g, conn, args[1])
 	}
-	if ok {
-		return k.fetchAndPrint(cmd, g, conn, args[1:])
+	if !ok {
+		return unknownKind(args, names)
 	}
-	return unknownKind(args, names)
+
+	if err := k.fetchAndPrint(cmd, g, conn, args[1:]); err != nil {
+		return err
+	}
+	noteDrainedAndDown(cmd, g, conn, health)
+	return nil
 }
 
 // unknownKind returns the error for arguments that name none of the kinds.

@@ -1,12 +1,15 @@
 package client
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
@@ -29,6 +32,60 @@ func healthNote(h api.EndpointHealth) string {
 		notes = append(notes, "recovering")
 	}
 	return cli.OrDash(strings.Join(notes, "; "))
+}
+
+// stateSince returns when an endpoint's state began, or the zero time if the node does not tell. A server that is down
+// and drained has been so since the later of the two.
+func stateSince(h api.EndpointHealth) time.Time {
+	switch drained := h.Effective == "drained"; {
+	case drained && h.Measured == "down" && h.Since.After(h.DrainedSince):
+		return h.Since
+	case drained:
+		return h.DrainedSince
+	case string(h.Effective) != string(h.Measured): // Since dates the measured status
+		return time.Time{}
+	}
+	return cmp.Or(h.DegradedSince, h.Since)
+}
+
+// sinceText formats the start of a state, which may be unknown.
+func sinceText(at time.Time) string {
+	if at.IsZero() {
+		return "-"
+	}
+	return cli.FormatDay(at, "15:04:05Z")
+}
+
+// noteDrainedAndDown says how many servers that are down a filter has left out, because their state is drained.
+func noteDrainedAndDown(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, filter api.ListHealthParams) {
+	given := filter.State
+	if states := strings.Split(given, ","); !slices.Contains(states, "down") || slices.Contains(states, "drained") {
+		return
+	}
+
+	w := cmd.ErrOrStderr()
+	if cmd.Flags().Changed("watch") && !isStructured(g) { // each refresh clears the screen
+		w = cmd.OutOrStdout()
+	}
+
+	filter.State = "drained"
+	list, _, err := cli.Decode[api.HealthList](cli.ReadResponse(conn.ListHealth(cmd.Context(), &filter)))
+	down := slices.DeleteFunc(list.Items, func(h api.EndpointHealth) bool {
+		if h.Label != nil { // unlike Measured, it knows a healthy standby
+			return h.Label.DrainedDown == 0
+		}
+		return h.Measured != "down"
+	})
+
+	switch {
+	case cmd.Context().Err() != nil:
+	case err != nil:
+		fmt.Fprintf(w, "Not listed: drained servers, which may be down too. To list them, use --state %s,drained\n", given)
+	case len(down) == 1:
+		fmt.Fprintf(w, "Not listed: 1 drained server that is down too. To list it, use --state %s,drained\n", given)
+	case len(down) > 1:
+		fmt.Fprintf(w, "Not listed: %d drained servers that are down too. To list them, use --state %s,drained\n", len(down), given)
+	}
 }
 
 // agreementText formats, for each check, how many vantages currently agree with its verdict. It counts reports, because
@@ -256,6 +313,9 @@ func printVantageReports(w io.Writer, c api.CheckHealth) {
 
 	if len(rows) > 0 {
 		cli.PrintTable(w, []string{"FROM", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows)
+	}
+	if v := c.Verdict; len(rows) > 0 && len(ballots) > 0 && !v.SinceAt.IsZero() {
+		fmt.Fprintf(w, "VOTED is from the last decision, and not from now. It has been %s since %s.\n", v.Status, sinceText(v.SinceAt))
 	}
 }
 

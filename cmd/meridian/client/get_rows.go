@@ -198,10 +198,7 @@ var statusKinds = []resourceKind{
 		defaultLastCell: "-",
 		minWidth:        130, // a cut name or address is useless in an incident
 		rows: rowPerItem(func(h api.EndpointHealth) []string {
-			since := "-"
-			if at := cmp.Or(h.DrainedSince, h.DegradedSince, h.Since); !at.IsZero() {
-				since = cli.FormatDay(at, "15:04:05Z")
-			}
+			since := sinceText(stateSince(h))
 			return []string{policy.EndpointPath(h.Endpoint), cli.OrDash(h.Region), measuredStatusText(h), string(h.Effective), agreementText(h), since, cli.OrDash(strings.Join(h.Addresses, ",")), healthNote(h)}
 		}),
 		detail: printEndpointHealth,

@@ -85,9 +85,14 @@ export function reason(e: EndpointHealth): string {
   return [decided, !(e.cause && decided?.includes(e.cause)) && e.cause].filter(Boolean).join('; ')
 }
 
-/** When an endpoint entered the state that is shown. An unreliable one may have gone up and down many times since. */
+/**
+ * When an endpoint entered the state that is shown, if the node tells. An unreliable one may have gone up and down many
+ * times since. One that is down and drained has been so since the later of the two.
+ */
 export function sinceOf(e: EndpointHealth): string | undefined {
-  if (e.state === 'drained') return e.drainedSince
+  const failedLater = e.measured === 'down' && Date.parse(e.since ?? '') > Date.parse(e.drainedSince ?? '')
+  if (e.state === 'drained') return failedLater ? e.since : e.drainedSince
+  if (e.effective !== e.measured || (e.state === 'unknown' && e.measured !== 'unknown')) return undefined // `since` dates the measured status
   const unreliable = e.checks.find((c) => c.verdict.failures?.state === 'unreliable')?.verdict.failures?.since
   return e.state === 'degraded' && unreliable ? new Date(unreliable / 1e6).toISOString() : e.degradedSince ?? e.since
 }

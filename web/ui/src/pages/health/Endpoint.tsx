@@ -79,7 +79,7 @@ export default function Endpoint() {
         ...(roleText(e) ? [['Role', roleText(e)] as [string, ReactNode]] : []),
         ...(!e.failureRate && !e.poolFailureRate ? [] : [['Failed probes now', `${e.failureRate ?? '–'} %, pool ${e.poolFailureRate ?? '–'} %`] as [string, ReactNode]]),
         ['Errors in access logs', e.requests ? `${e.requests.errorPercent} % of ${count(e.requests.count)} recent requests` : 'not measured'],
-        ['Since', sinceOf(e) ? <Time at={sinceOf(e)} /> : 'not checked yet'],
+        ['Since', sinceOf(e) ? <Time at={sinceOf(e)} /> : e.since ? '–' : 'not checked yet'],
         ['Region', <Go key="r" to="/health" search={{ q: e.region }} className="mono">{e.region || 'none'}</Go>],
         ['Pool', <Go key="p" to="/health" search={{ q: e.pool }} className="mono">{e.pool}</Go>],
         ['Drains', e.controls?.length ? e.controls.map((c) => <Go key={c} to="/controls/$id" params={{ id: c }} className="mono">{c}</Go>) : 'none'],
