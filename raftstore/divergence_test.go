@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -291,9 +292,23 @@ func TestRestoredLeaderInTheSameTerm(t *testing.T) {
 				t.Fatal(err)
 			}
 
+			// Until the edge has compared itself with this leader, it would ask the next one only about "common".
+			var compared atomic.Bool
+			c.play(history{100, 0}, "lost", voter)
+			store := voter.store
+			voter.port.Handle(callLog, func(ctx context.Context, from string, body []byte) ([]byte, error) {
+				report, err := store.handleLog(ctx, from, body)
+				compared.CompareAndSwap(false, err == nil)
+				return report, err
+			})
+
 			edge.cfg.HeartbeatTimeout, edge.cfg.ElectionTimeout = time.Hour, time.Hour
 			edge.start()
-			c.play(history{100, 5}, "lost", voter)
+			eventually(t, "the edge to compare its log", compared.Load)
+
+			for i := range 5 {
+				voter.write(fmt.Sprint("lost", i))
+			}
 			c.awaitConvergence()
 			term := voter.store.Status().Term
 
