@@ -3,10 +3,12 @@ package egress
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -46,10 +48,12 @@ func TestVanishedReceiverIsNoticed(t *testing.T) {
 			}
 			defer listener.Close()
 
+			var vanished atomic.Bool
 			go func() {
 				if conn, err := listener.Accept(); err == nil {
 					_, _ = conn.Read(make([]byte, 4096))
 					dropEverything(t, conn)
+					vanished.Store(true)
 					context.AfterFunc(t.Context(), func() { conn.Close() })
 				}
 			}()
@@ -59,7 +63,18 @@ func TestVanishedReceiverIsNoticed(t *testing.T) {
 
 			client := Client{Check: func(netip.AddrPort) error { return nil }, Plain: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}}
 			req, _ := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+listener.Addr().String(), strings.NewReader(body))
-			if _, err := client.RoundTrip(req); !errors.Is(err, syscall.ETIMEDOUT) {
+			_, err = client.RoundTrip(req)
+			if !vanished.Load() {
+				t.Fatalf("the request ended with %v before the receiver vanished", err)
+			}
+
+			// The kernel reports the timeout once. If a write and a read are both waiting, the other one finds the
+			// connection closed, and either may be the first to return.
+			closed := errors.Is(err, syscall.EPIPE) || errors.Is(err, io.EOF)
+			if writing := len(body) > 4096; writing && closed {
+				return
+			}
+			if !errors.Is(err, syscall.ETIMEDOUT) {
 				t.Errorf("the request ended with %v, want %v", err, syscall.ETIMEDOUT)
 			}
 		})
