@@ -135,6 +135,25 @@ func TestIslandIsExplained(t *testing.T) {
 	}
 }
 
+func TestSimulatedOutageIsExplained(t *testing.T) {
+	for drill, want := range map[string]string{"": "forced down by control c1", "d1": "simulated outage of drill d1"} {
+		s := tierState()
+		s.Controls.Set("c1", policy.Control{ID: "c1", Target: "endpoint/p/a", Action: policy.ForceDown, Drill: drill})
+		compiled, err := snapshot.Compile(nil, s, snapshot.Local{})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		x, err := compiled.Explain(snapshot.ExplainQuery{Name: dnszone.MustName("www.example.com"), Type: dnszone.TypeA})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := x.Endpoints[0].Why; !strings.HasPrefix(got, want) {
+			t.Errorf("with the drill %q, the reason is %q, want %q", drill, got, want)
+		}
+	}
+}
+
 // TestEffective checks an endpoint's effective status and its reason where the verdict alone does not explain it.
 func TestEffective(t *testing.T) {
 	s := tierState()

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/internal/caches"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // Member is an endpoint with its verdicts and controls applied. There may be very many, so the small fields are grouped
@@ -323,7 +324,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			m.Fell = m.Since
 		}
 
-		m.applyControls(&remarks, forces.EffectOn(spec, e))
+		m.applyControls(&remarks, s, forces.EffectOn(spec, e))
 		if h.FailedOnce && m.Status == h.Status && remarks.Forced == "" {
 			remarks.relapse = relapseOf(s, &h, inputs)
 		}
@@ -362,7 +363,7 @@ func (m *Member) applyDomainOutage(r *Remarks, s *policy.State, spec *policy.Poo
 }
 
 // applyControls applies the combined effect of the controls on a member. It leaves Measured unchanged.
-func (m *Member) applyControls(r *Remarks, f policy.ControlEffect) {
+func (m *Member) applyControls(r *Remarks, s *policy.State, f policy.ControlEffect) {
 	r.Drained = f.Drained
 	m.Share = f.Share
 	r.Shared = f.Shared
@@ -388,6 +389,9 @@ func (m *Member) applyControls(r *Remarks, f policy.ControlEffect) {
 		m.flaky = false
 		m.Fallback = NoFallback
 		r.Why = "forced down by control " + f.Down + ", measured " + m.Measured.String()
+		if c := s.Controls.Ref(f.Down); c != nil && wording.IsSimulated(c) {
+			r.Why = "simulated outage of drill " + c.Drill
+		}
 	}
 }
 
