@@ -3177,7 +3177,7 @@ paths:
         IDs are valid for one run of one node; any other ID replays the whole buffer.
         An idle stream gets a comment every 15 seconds.
       parameters:
-        - {name: changes, in: query, description: 'Also send a `changed` message at the start, and after any change of the node''s state or answers, at most four times a second. Its data is `{"ageMs": N}`, the time since the last change. Load reports and repeated signals do not count.', schema: {type: boolean, default: false}, example: false}
+        - {name: changes, in: query, description: 'Also send a `changed` message at the start, and after any change of the node''s state or answers, at most ten times a second. Its data is `{"ageMs": N}`, the time since the last change. Load reports and repeated signals do not count.', schema: {type: boolean, default: false}, example: false}
         - {name: Last-Event-ID, in: header, description: 'The `id` of the last event you received.', schema: {type: string}}
       responses:
         '200': {description: The stream., content: {text/event-stream: {schema: {type: string}}}}

@@ -930,7 +930,7 @@ type Availability struct {
 //
 // Examples: {"available":0.99,"degraded":0,"down":30,"fallback":70,"from":"2026-01-02T00:00:00Z","to":"2026-01-02T01:00:00Z","unknown":600,"up":2900}
 type AvailabilityPeriod struct {
-	// Available The share of the known time that it was up or on a fallback, from 0 to 1. Absent if no time is known.
+	// Available The share of the known time that it was up or served elsewhere, from 0 to 1. Absent if no time is known.
 	Available *float64 `json:"available,omitempty,omitzero"`
 
 	// Degraded Some got servers that were failing or overloaded.
@@ -1777,7 +1777,7 @@ type ConfigResult struct {
 	// Effects Dry run only: the effect on answers for the 100 services that matter most, largest first.
 	Effects []Effect `json:"effects,omitempty,omitzero"`
 
-	// Index The Raft index of the write. For a dry run, the index that the plan is based on.
+	// Index The Raft index of the write. For a dry run, the index that the preview is based on.
 	Index uint64 `json:"index,omitempty,omitzero"`
 
 	// More Dry run only: the number of differences not listed in `changes`.
@@ -1801,7 +1801,7 @@ type ConfigResult struct {
 	// Replayed The request was a retry of a write that was already applied.
 	Replayed bool `json:"replayed,omitempty,omitzero"`
 
-	// Revision The configuration's revision after the write. For a dry run, the revision that the plan is based on.
+	// Revision The configuration's revision after the write. For a dry run, the revision that the preview is based on.
 	Revision uint64 `json:"revision"`
 
 	// Sentences The warnings that a client can say in its own terms. It may be absent.
@@ -1891,7 +1891,7 @@ type Control struct {
 	// Examples: {"drainedDown":1,"drainedUp":0,"text":"down, and kept out by failover d281","tone":"down"}
 	Label *StateLabel `json:"label,omitempty,omitzero"`
 
-	// LiftWarnings For the drain of a real failover: what to check before lifting it, with the databases under it that claim to be a primary, lag or are down.
+	// LiftWarnings For the drain of a real failover: what to check before you undrain, with the databases under it that claim to be a primary, lag or are down.
 	LiftWarnings []string `json:"liftWarnings,omitempty,omitzero"`
 
 	// Local This is a break-glass drain, active only on this node.
@@ -1914,7 +1914,7 @@ type Control struct {
 	// PartlyEffective It is `ineffective`, but moves some clients.
 	PartlyEffective bool `json:"partlyEffective,omitempty,omitzero"`
 
-	// Phase planned: not started. near: starts within the maximum TTL of a service with a TTL range, so that service already uses its minimum. in-force: active. refused: at its start time it would have fully drained a service or broken a safety rule (see `problem`). ramping: being applied in steps. paused: held until the cause in `problem` clears. returning: being lifted in steps.
+	// Phase planned: not started. near: starts within the maximum TTL of a service with a TTL range, so that service already uses its minimum. in-force: active. refused: at its start time it would have fully drained a service or broken a safety rule (see `problem`). ramping: being applied in steps. paused: held until the cause in `problem` clears. returning: being ended in steps.
 	Phase ControlPhase `json:"phase"`
 
 	// Problem Why the control was rejected, paused or reversed, why it gives way although it was not asked to, or why it is still active after expiring.
@@ -1959,7 +1959,7 @@ type Control struct {
 	Window Window `json:"window"`
 }
 
-// ControlPhase planned: not started. near: starts within the maximum TTL of a service with a TTL range, so that service already uses its minimum. in-force: active. refused: at its start time it would have fully drained a service or broken a safety rule (see `problem`). ramping: being applied in steps. paused: held until the cause in `problem` clears. returning: being lifted in steps.
+// ControlPhase planned: not started. near: starts within the maximum TTL of a service with a TTL range, so that service already uses its minimum. in-force: active. refused: at its start time it would have fully drained a service or broken a safety rule (see `problem`). ramping: being applied in steps. paused: held until the cause in `problem` clears. returning: being ended in steps.
 type ControlPhase string
 
 // ControlSource The origin of the control. Where controls overlap, operator wins over drill and drill over automation; the newest breaks ties. A drained endpoint that is also forced down stays drained, and shares compete only with other shares.
@@ -2037,7 +2037,7 @@ type ControlCreated struct {
 	// Examples: {"drainedDown":1,"drainedUp":0,"text":"down, and kept out by failover d281","tone":"down"}
 	Label *StateLabel `json:"label,omitempty,omitzero"`
 
-	// LiftWarnings For the drain of a real failover: what to check before lifting it, with the databases under it that claim to be a primary, lag or are down.
+	// LiftWarnings For the drain of a real failover: what to check before you undrain, with the databases under it that claim to be a primary, lag or are down.
 	LiftWarnings []string `json:"liftWarnings,omitempty,omitzero"`
 
 	// Local This is a break-glass drain, active only on this node.
@@ -2063,7 +2063,7 @@ type ControlCreated struct {
 	// PartlyEffective It is `ineffective`, but moves some clients.
 	PartlyEffective bool `json:"partlyEffective,omitempty,omitzero"`
 
-	// Phase planned: not started. near: starts within the maximum TTL of a service with a TTL range, so that service already uses its minimum. in-force: active. refused: at its start time it would have fully drained a service or broken a safety rule (see `problem`). ramping: being applied in steps. paused: held until the cause in `problem` clears. returning: being lifted in steps.
+	// Phase planned: not started. near: starts within the maximum TTL of a service with a TTL range, so that service already uses its minimum. in-force: active. refused: at its start time it would have fully drained a service or broken a safety rule (see `problem`). ramping: being applied in steps. paused: held until the cause in `problem` clears. returning: being ended in steps.
 	Phase ControlCreatedPhase `json:"phase"`
 
 	// Problem Why the control was rejected, paused or reversed, why it gives way although it was not asked to, or why it is still active after expiring.
@@ -2126,7 +2126,7 @@ type ControlCreated struct {
 	Window Window `json:"window"`
 }
 
-// ControlCreatedPhase planned: not started. near: starts within the maximum TTL of a service with a TTL range, so that service already uses its minimum. in-force: active. refused: at its start time it would have fully drained a service or broken a safety rule (see `problem`). ramping: being applied in steps. paused: held until the cause in `problem` clears. returning: being lifted in steps.
+// ControlCreatedPhase planned: not started. near: starts within the maximum TTL of a service with a TTL range, so that service already uses its minimum. in-force: active. refused: at its start time it would have fully drained a service or broken a safety rule (see `problem`). ramping: being applied in steps. paused: held until the cause in `problem` clears. returning: being ended in steps.
 type ControlCreatedPhase string
 
 // ControlCreatedSource The origin of the control. Where controls overlap, operator wins over drill and drill over automation; the newest breaks ties. A drained endpoint that is also forced down stays drained, and shares compete only with other shares.
@@ -3095,7 +3095,7 @@ type Drill struct {
 	// CreatedAt The creation time.
 	CreatedAt time.Time `json:"createdAt"`
 
-	// Drains For a real failover: the IDs of its drains that have not been lifted.
+	// Drains For a real failover: the IDs of its drains that have not ended.
 	Drains []string `json:"drains,omitempty,omitzero"`
 
 	// Due The scheduled time. Absent for manual runs.
@@ -3124,7 +3124,7 @@ type Drill struct {
 	// Over The run has ended.
 	Over bool `json:"over"`
 
-	// Phase The current phase. In done and the phases listed after it, the run has ended, and all effects of a drill are lifted. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.
+	// Phase The current phase. In done and the phases listed after it, the run has ended, and all effects of a drill are over. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.
 	Phase DrillPhase `json:"phase"`
 
 	// Plan The plan for a drill, which rehearses a failure. Set exactly one of `evacuate`, `simulate` and `steps`. A run keeps the plan that it started with.
@@ -3157,7 +3157,7 @@ type Drill struct {
 	Timeline []DrillNote `json:"timeline"`
 }
 
-// DrillPhase The current phase. In done and the phases listed after it, the run has ended, and all effects of a drill are lifted. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.
+// DrillPhase The current phase. In done and the phases listed after it, the run has ended, and all effects of a drill are over. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.
 type DrillPhase string
 
 // DrillCheck The result of one preflight check.
@@ -3320,7 +3320,7 @@ type DrillPlan struct {
 	// Examples: {"cron":"0 9 * * 2","jitter":"30m"}
 	Schedule *DrillSchedule `json:"schedule,omitempty,omitzero"`
 
-	// Simulate A simulated failure. Set exactly one key. Targets are written as for `evacuate`, such as `region/us-east`.
+	// Simulate A simulated outage. Set exactly one key. Targets are written as for `evacuate`, such as `region/us-east`.
 	//
 	// Examples: {"down":["region/us-east"]}
 	Simulate *DrillSimulation `json:"simulate,omitempty,omitzero"`
@@ -3358,11 +3358,11 @@ type DrillSchedule struct {
 	Jitter string `json:"jitter,omitempty,omitzero"`
 }
 
-// DrillSimulation A simulated failure. Set exactly one key. Targets are written as for `evacuate`, such as `region/us-east`.
+// DrillSimulation A simulated outage. Set exactly one key. Targets are written as for `evacuate`, such as `region/us-east`.
 //
 // Examples: {"down":["region/us-east"]}
 type DrillSimulation struct {
-	// Down The targets to force down at once, without detection.
+	// Down The targets whose simulated outage takes effect at once, without detection.
 	//
 	// Examples: ["region/us-east"]
 	Down []string `json:"down,omitempty,omitzero"`
@@ -3438,7 +3438,7 @@ type DrillStep struct {
 	// Examples: 0.5
 	Floor float64 `json:"floor,omitempty,omitzero"`
 
-	// ForceDown Force these targets down at once, without detection.
+	// ForceDown Simulate an outage of these targets that takes effect at once, without detection.
 	ForceDown []string `json:"forceDown,omitempty,omitzero"`
 
 	// IgnoreVantage Ignore the probe results of the node with this name.
@@ -3539,7 +3539,7 @@ type DrillStepRun struct {
 	// Code The HTTP status returned by the webhook, if any.
 	Code int `json:"code,omitempty,omitzero"`
 
-	// Controls The IDs of the step's controls, including those already lifted by a restore.
+	// Controls The IDs of the step's controls, including those already ended by a restore.
 	Controls []string `json:"controls,omitempty,omitzero"`
 
 	// Effect In the preview of a real failover: what the step would do now, with the switchovers that it would ask for.
@@ -3815,7 +3815,7 @@ type EffectRoute struct {
 //
 // Examples: {"id":"c17","target":"endpoint/web/i-1"}
 type EndedDrain struct {
-	// AwaitsMachine It comes back if its machine registers again, unless you lift it.
+	// AwaitsMachine It comes back if its machine registers again, unless you end it.
 	AwaitsMachine bool `json:"awaitsMachine,omitempty,omitzero"`
 
 	// Id The ID that the control had.
@@ -7237,7 +7237,7 @@ type Ramp struct {
 //
 // Examples: {"over":"10m","pauseWhen":["load:region/eu-central\u003e90"]}
 type RampPlan struct {
-	// BackWhen Conditions, written as for `pauseWhen`, that reverse an unfinished ramp step by step and then lift the control. You cannot use this in a drill.
+	// BackWhen Conditions, written as for `pauseWhen`, that reverse an unfinished ramp step by step and then end the control. You cannot use this in a drill.
 	//
 	// Examples: ["signal:errors"]
 	BackWhen []string `json:"backWhen,omitempty,omitzero"`
@@ -7726,7 +7726,7 @@ type Relapse struct {
 	Tries int `json:"tries,omitempty,omitzero"`
 }
 
-// Report The report of a finished drill or a real failover.
+// Report The report of a finished drill, real failover or automatic failover.
 //
 // Examples: {"achieved":"31s","at":{},"id":"d17","kind":"drill","met":true,"result":"done","rto":"1m30s","targets":["region/us-east"],"title":"weekly"}
 type Report struct {
@@ -7748,7 +7748,7 @@ type Report struct {
 	// Examples: {"closed":"2026-01-02T03:04:36Z","decided":"2026-01-02T03:04:05Z"}
 	At ReportTimes `json:"at"`
 
-	// Checks The preflight results. For a failover, the actions of safety rules that apply to automation.
+	// Checks The preflight results. For an automatic failover, the actions of safety rules that apply to automation.
 	Checks []DrillCheck `json:"checks,omitempty,omitzero"`
 
 	// Code Why the run did not succeed.
@@ -7765,7 +7765,7 @@ type Report struct {
 	// Drill The run ID.
 	Drill string `json:"drill,omitempty,omitzero"`
 
-	// Id The run ID for a drill. For a failover, f plus the index at which the first endpoint left the answers. For a promotion, p plus that index.
+	// Id The run ID for a drill or a real failover. For an automatic failover, f plus the index at which the first endpoint left the answers. For a promotion, p plus that index.
 	//
 	// Examples: d17
 	Id string `json:"id"`
@@ -7785,7 +7785,7 @@ type Report struct {
 	// Nodes When each node published the change, sorted by name.
 	Nodes []ReportNode `json:"nodes,omitempty,omitzero"`
 
-	// Outage For a failover, the time from the first failed probe to the end of the TTL window. A part that is absent was not measured.
+	// Outage For an automatic failover, the time from the first failed probe to the end of the TTL window. A part that is absent was not measured.
 	//
 	// Examples: {"caches":"6s","detection":"1m4s","publication":"40ms","total":"1m10.04s"}
 	Outage *ReportOutage `json:"outage,omitempty,omitzero"`
@@ -7810,12 +7810,12 @@ type Report struct {
 	// Examples: {"clients":0,"count":0,"top":[]}
 	Residual *ReportResidual `json:"residual,omitempty,omitzero"`
 
-	// Result For a drill, the final phase. For a failover, recovered, or ended if some targets were still out 30 minutes after the TTL window. promoted means that another primary took over.
+	// Result For a drill, the final phase. For an automatic failover, recovered, or ended if some targets were still out 30 minutes after the TTL window. promoted means that another primary took over.
 	//
 	// Examples: done
 	Result string `json:"result"`
 
-	// Rto The plan's recovery time objective.
+	// Rto The plan's recovery target.
 	//
 	// Examples: 1m30s
 	Rto string `json:"rto,omitempty,omitzero"`
@@ -7823,7 +7823,7 @@ type Report struct {
 	// Steps The steps, in order.
 	Steps []DrillStepRun `json:"steps,omitempty,omitzero"`
 
-	// Summary For a failover, sentences that say what failed and what it did to clients. Lists of reports omit it.
+	// Summary For an automatic failover, sentences that say what failed and what it did to clients. Lists of reports omit it.
 	Summary []string `json:"summary,omitempty,omitzero"`
 
 	// Tail The traffic at a drained target over time, from observations or loads. It is absent if neither covers the target.
@@ -7831,7 +7831,7 @@ type Report struct {
 	// Examples: {"before":200,"gone50":10,"points":[],"rate":10,"share":0.05,"source":"requests","startAt":"2026-01-02T03:04:05Z","state":"flowing","text":"traffic is at 5% of its rate before the drain (10 requests/s, was 200)","throughAt":"2026-01-02T03:04:35Z"}
 	Tail *Tail `json:"tail,omitempty,omitzero"`
 
-	// Targets The targets that were evacuated, simulated as down, or failed.
+	// Targets The targets that were evacuated, had a simulated outage, or failed.
 	Targets []string `json:"targets"`
 
 	// Timeline The events, oldest first.
@@ -7936,7 +7936,7 @@ type ReportNode struct {
 	Reachable bool `json:"reachable"`
 }
 
-// ReportOutage For a failover, the time from the first failed probe to the end of the TTL window. A part that is absent was not measured.
+// ReportOutage For an automatic failover, the time from the first failed probe to the end of the TTL window. A part that is absent was not measured.
 //
 // Examples: {"caches":"6s","detection":"1m4s","publication":"40ms","total":"1m10.04s"}
 type ReportOutage struct {
@@ -7961,7 +7961,7 @@ type ReportOutage struct {
 	// Recovered The targets recovered before the TTL window closed.
 	Recovered bool `json:"recovered,omitempty,omitzero"`
 
-	// Split Present if some nodes missed a failover, as when a region is lost together with its node.
+	// Split Present if some nodes missed an automatic failover, as when a region is lost together with its node.
 	//
 	// Examples: {"lost":["ns3"],"lostText":"ns3 missed the decision, and may have served old answers until it returned","moved":"10s","movedText":"10s after the first failure, for the clients of ns1, ns2","prompt":["ns1","ns2"]}
 	Split *ReportSplit `json:"split,omitempty,omitzero"`
@@ -7986,7 +7986,7 @@ type ReportResidual struct {
 	Top []Residual `json:"top"`
 }
 
-// ReportSplit Present if some nodes missed a failover, as when a region is lost together with its node.
+// ReportSplit Present if some nodes missed an automatic failover, as when a region is lost together with its node.
 //
 // Examples: {"lost":["ns3"],"lostText":"ns3 missed the decision, and may have served old answers until it returned","moved":"10s","movedText":"10s after the first failure, for the clients of ns1, ns2","prompt":["ns1","ns2"]}
 type ReportSplit struct {
@@ -8024,7 +8024,7 @@ type ReportTimes struct {
 	// Ended When the run ended.
 	Ended time.Time `json:"ended,omitempty,omitzero"`
 
-	// First For a failover: when the first probe failed, by the vantage's clock. Absent if no vantage saw the failure begin.
+	// First For an automatic failover: when the first probe failed, by the vantage's clock. Absent if no vantage saw the failure begin.
 	First time.Time `json:"first,omitempty,omitzero"`
 
 	// Published When the last node published the change.
@@ -8482,7 +8482,7 @@ type SafetyRule struct {
 	} `json:"atMost,omitempty,omitzero"`
 
 	// Freeze Periods, in UTC, in which the controls that this rule covers cannot start or be scheduled to start.
-	// Gradual drains pause during them, but you can still lift a control.
+	// Gradual drains pause during them, but you can still end a control.
 	Freeze []struct {
 		// Days The days on which a recurring period starts. The default is every day.
 		//
@@ -8500,9 +8500,9 @@ type SafetyRule struct {
 		To string `json:"to"`
 	} `json:"freeze,omitempty,omitzero"`
 
-	// Gate The name of a switch that must be on to start or lift the controls that this rule covers.
+	// Gate The name of a switch that must be on to start or end the controls that this rule covers.
 	// Set the switch with `meridian switch` or `PUT /switches/{name}`.
-	// A control can still expire, and a drill can still lift its own.
+	// A control can still expire, and a drill can still end its own.
 	//
 	// Examples: change-window
 	Gate string `json:"gate,omitempty,omitzero"`
@@ -9336,7 +9336,7 @@ type ServiceSuggestion struct {
 	// Name The service's name in its stored form.
 	Name string `json:"name"`
 
-	// Notes The place of each region, the steering, and how long a failover takes for new connections.
+	// Notes The place of each region, the steering, and how long an automatic failover takes for new connections.
 	Notes []string `json:"notes"`
 
 	// Steps What to do afterwards so that clients arrive.
@@ -9862,7 +9862,7 @@ type StatusProblem struct {
 	// Tone A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	Tone EndpointState `json:"tone"`
 
-	// Urgent Users are affected or on a fallback, or that cannot be ruled out.
+	// Urgent Users are affected or served elsewhere, or that cannot be ruled out.
 	Urgent bool `json:"urgent,omitempty,omitzero"`
 }
 
@@ -9967,7 +9967,7 @@ type StatusWork struct {
 	// Id The ID of the drill or control.
 	Id string `json:"id"`
 
-	// Kind `drill`, `failover`, or the action of a control.
+	// Kind `drill`, `failover` (a real failover), or the action of a control.
 	//
 	// Examples: drain
 	Kind string `json:"kind"`
@@ -10695,7 +10695,7 @@ type TransferStatus struct {
 	// Catalog Whether it is a catalog zone.
 	Catalog bool `json:"catalog,omitempty,omitzero"`
 
-	// FollowHealth Whether secondaries follow failovers and drains.
+	// FollowHealth Whether secondaries follow automatic failovers and drains.
 	FollowHealth bool `json:"followHealth,omitempty,omitzero"`
 
 	// Secondaries The listed secondaries, then other clients that have transferred it.
@@ -11560,7 +11560,7 @@ type ZoneTransfer struct {
 	// Examples: catalog.invalid
 	Catalog string `json:"catalog,omitempty,omitzero"`
 
-	// FollowHealth Leave endpoints that are down or drained out of the transfers, so that secondaries follow failovers and drains.
+	// FollowHealth Leave endpoints that are down or drained out of the transfers, so that secondaries follow automatic failovers and drains.
 	// This applies to every secondary of these zones.
 	// Otherwise they are served as if every endpoint were available.
 	FollowHealth bool `json:"followHealth,omitempty,omitzero"`
@@ -12046,7 +12046,7 @@ type CreateControlParams struct {
 
 // DeleteControlParams defines parameters for DeleteControl.
 type DeleteControlParams struct {
-	// Over Lift gradually over this time, 9s to 168h. Immediate by default. For drains and shares only.
+	// Over End it gradually over this time, 9s to 168h. Immediate by default. For drains and shares only.
 	Over Duration `form:"over,omitempty" json:"over,omitempty,omitzero"`
 
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
@@ -12303,7 +12303,7 @@ type SkipDrillStepParams struct {
 
 // StreamEventsParams defines parameters for StreamEvents.
 type StreamEventsParams struct {
-	// Changes Also send a `changed` message at the start, and after any change of the node's state or answers, at most four times a second. Its data is `{"ageMs": N}`, the time since the last change. Load reports and repeated signals do not count.
+	// Changes Also send a `changed` message at the start, and after any change of the node's state or answers, at most ten times a second. Its data is `{"ageMs": N}`, the time since the last change. Load reports and repeated signals do not count.
 	Changes bool `form:"changes,omitempty" json:"changes,omitempty,omitzero"`
 
 	// LastEventID The `id` of the last event you received.
@@ -14495,7 +14495,7 @@ type ClientInterface interface {
 	// PutConfigWithBody Replace or merge the configuration document
 	//
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
-	// With `dryRun=true`, returns the plan and changes nothing.
+	// With `dryRun=true`, returns the preview and changes nothing.
 	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 	// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
 	// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
@@ -14510,7 +14510,7 @@ type ClientInterface interface {
 	// PutConfig Replace or merge the configuration document
 	//
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
-	// With `dryRun=true`, returns the plan and changes nothing.
+	// With `dryRun=true`, returns the preview and changes nothing.
 	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 	// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
 	// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
@@ -14553,9 +14553,9 @@ type ClientInterface interface {
 	// Corresponds with POST /controls (the `CreateControl` operationId).
 	CreateControl(ctx context.Context, params *CreateControlParams, body CreateControlJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteControl Lift a control
+	// DeleteControl End a drain, share or forced state
 	//
-	// Lifts the control immediately, or with `over` in ten equal steps, and then deletes it.
+	// Ends the control immediately, or with `over` in ten equal steps, and then deletes it.
 	// Returns `unsafe` if a control that it overrides would then cause harm.
 	//
 	// Corresponds with DELETE /controls/{id} (the `DeleteControl` operationId).
@@ -14833,7 +14833,7 @@ type ClientInterface interface {
 
 	// AbortDrill Abort a drill
 	//
-	// Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks. The drains of a real failover stay.
+	// Atomically ends the drill's drains and simulated outages. It does not undo the effects of webhooks. The drains of a real failover stay.
 	//
 	// Corresponds with POST /drills/{id}/abort (the `AbortDrill` operationId).
 	AbortDrill(ctx context.Context, id DrillPath, params *AbortDrillParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -14863,7 +14863,7 @@ type ClientInterface interface {
 	//
 	// A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
 	// An operator's drain of a registered server ends once that has been gone for its `removeAfter`, but returns if the machine does.
-	// The last 1,000 drains of each kind are remembered, and lifting one of them still succeeds.
+	// The last 1,000 drains of each kind are remembered, and undraining one of them still succeeds.
 	//
 	// Corresponds with GET /ended-drains (the `ListEndedDrains` operationId).
 	ListEndedDrains(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -15871,7 +15871,7 @@ type ClientInterface interface {
 
 	// GetAvailability Read a service's availability
 	//
-	// Returns the time that the service spent in each state, by the probes' findings, and what its failovers cost.
+	// Returns the time that the service spent in each state, by the probes' findings, and what its automatic failovers cost.
 	// It merges the records of all nodes, waiting up to 2 seconds. Time that no node recorded is unknown, and never counts as up.
 	//
 	// Corresponds with GET /services/{name}/availability (the `GetAvailability` operationId).
@@ -16016,7 +16016,7 @@ type ClientInterface interface {
 	// RegisterServerWithBody Add a server to a pool, as a member of the token's fleet
 	//
 	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-	// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+	// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server ends.
 	// A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 	// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 	//
@@ -16028,7 +16028,7 @@ type ClientInterface interface {
 	// RegisterServer Add a server to a pool, as a member of the token's fleet
 	//
 	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-	// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+	// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server ends.
 	// A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 	// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 	//
@@ -16053,7 +16053,7 @@ type ClientInterface interface {
 
 	// ReturnFromRebootWithBody End a server's drains for a reboot
 	//
-	// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+	// Ends those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -16062,7 +16062,7 @@ type ClientInterface interface {
 
 	// ReturnFromReboot End a server's drains for a reboot
 	//
-	// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+	// Ends those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -17785,7 +17785,7 @@ func (c *Client) GetConfig(ctx context.Context, reqEditors ...RequestEditorFn) (
 // PutConfigWithBody Replace or merge the configuration document
 //
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
-// With `dryRun=true`, returns the plan and changes nothing.
+// With `dryRun=true`, returns the preview and changes nothing.
 // Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 // So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
 // until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
@@ -17810,7 +17810,7 @@ func (c *Client) PutConfigWithBody(ctx context.Context, params *PutConfigParams,
 // PutConfig Replace or merge the configuration document
 //
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
-// With `dryRun=true`, returns the plan and changes nothing.
+// With `dryRun=true`, returns the preview and changes nothing.
 // Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 // So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
 // until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
@@ -17893,9 +17893,9 @@ func (c *Client) CreateControl(ctx context.Context, params *CreateControlParams,
 	return c.Client.Do(req)
 }
 
-// DeleteControl Lift a control
+// DeleteControl End a drain, share or forced state
 //
-// Lifts the control immediately, or with `over` in ten equal steps, and then deletes it.
+// Ends the control immediately, or with `over` in ten equal steps, and then deletes it.
 // Returns `unsafe` if a control that it overrides would then cause harm.
 //
 // Corresponds with DELETE /controls/{id} (the `DeleteControl` operationId).
@@ -18493,7 +18493,7 @@ func (c *Client) GetDrill(ctx context.Context, id DrillPath, reqEditors ...Reque
 
 // AbortDrill Abort a drill
 //
-// Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks. The drains of a real failover stay.
+// Atomically ends the drill's drains and simulated outages. It does not undo the effects of webhooks. The drains of a real failover stay.
 //
 // Corresponds with POST /drills/{id}/abort (the `AbortDrill` operationId).
 func (c *Client) AbortDrill(ctx context.Context, id DrillPath, params *AbortDrillParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -18563,7 +18563,7 @@ func (c *Client) SkipDrillStep(ctx context.Context, id DrillPath, params *SkipDr
 //
 // A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
 // An operator's drain of a registered server ends once that has been gone for its `removeAfter`, but returns if the machine does.
-// The last 1,000 drains of each kind are remembered, and lifting one of them still succeeds.
+// The last 1,000 drains of each kind are remembered, and undraining one of them still succeeds.
 //
 // Corresponds with GET /ended-drains (the `ListEndedDrains` operationId).
 func (c *Client) ListEndedDrains(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -20711,7 +20711,7 @@ func (c *Client) PutService(ctx context.Context, name string, params *PutService
 
 // GetAvailability Read a service's availability
 //
-// Returns the time that the service spent in each state, by the probes' findings, and what its failovers cost.
+// Returns the time that the service spent in each state, by the probes' findings, and what its automatic failovers cost.
 // It merges the records of all nodes, waiting up to 2 seconds. Time that no node recorded is unknown, and never counts as up.
 //
 // Corresponds with GET /services/{name}/availability (the `GetAvailability` operationId).
@@ -21006,7 +21006,7 @@ func (c *Client) DrainForReboot(ctx context.Context, body DrainForRebootJSONRequ
 // RegisterServerWithBody Add a server to a pool, as a member of the token's fleet
 //
 // A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server ends.
 // A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 // It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 //
@@ -21028,7 +21028,7 @@ func (c *Client) RegisterServerWithBody(ctx context.Context, contentType string,
 // RegisterServer Add a server to a pool, as a member of the token's fleet
 //
 // A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server ends.
 // A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 // It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 //
@@ -21083,7 +21083,7 @@ func (c *Client) RemoveServer(ctx context.Context, body RemoveServerJSONRequestB
 
 // ReturnFromRebootWithBody End a server's drains for a reboot
 //
-// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+// Ends those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -21102,7 +21102,7 @@ func (c *Client) ReturnFromRebootWithBody(ctx context.Context, contentType strin
 
 // ReturnFromReboot End a server's drains for a reboot
 //
-// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+// Ends those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
 //
 // Takes a body of the `application/json` content type.
 //

@@ -1680,7 +1680,7 @@ type ClientWithResponsesInterface interface {
 	// PutConfigWithBodyWithResponse Replace or merge the configuration document
 	//
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
-	// With `dryRun=true`, returns the plan and changes nothing.
+	// With `dryRun=true`, returns the preview and changes nothing.
 	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 	// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
 	// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
@@ -1695,7 +1695,7 @@ type ClientWithResponsesInterface interface {
 	// PutConfigWithResponse Replace or merge the configuration document
 	//
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
-	// With `dryRun=true`, returns the plan and changes nothing.
+	// With `dryRun=true`, returns the preview and changes nothing.
 	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 	// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
 	// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
@@ -1740,9 +1740,9 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /controls (the `CreateControl` operationId).
 	CreateControlWithResponse(ctx context.Context, params *CreateControlParams, body CreateControlJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateControlResponse, error)
 
-	// DeleteControlWithResponse Lift a control
+	// DeleteControlWithResponse End a drain, share or forced state
 	//
-	// Lifts the control immediately, or with `over` in ten equal steps, and then deletes it.
+	// Ends the control immediately, or with `over` in ten equal steps, and then deletes it.
 	// Returns `unsafe` if a control that it overrides would then cause harm.
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -2060,7 +2060,7 @@ type ClientWithResponsesInterface interface {
 
 	// AbortDrillWithResponse Abort a drill
 	//
-	// Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks. The drains of a real failover stay.
+	// Atomically ends the drill's drains and simulated outages. It does not undo the effects of webhooks. The drains of a real failover stay.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -2098,7 +2098,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
 	// An operator's drain of a registered server ends once that has been gone for its `removeAfter`, but returns if the machine does.
-	// The last 1,000 drains of each kind are remembered, and lifting one of them still succeeds.
+	// The last 1,000 drains of each kind are remembered, and undraining one of them still succeeds.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -3252,7 +3252,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetAvailabilityWithResponse Read a service's availability
 	//
-	// Returns the time that the service spent in each state, by the probes' findings, and what its failovers cost.
+	// Returns the time that the service spent in each state, by the probes' findings, and what its automatic failovers cost.
 	// It merges the records of all nodes, waiting up to 2 seconds. Time that no node recorded is unknown, and never counts as up.
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -3403,7 +3403,7 @@ type ClientWithResponsesInterface interface {
 	// RegisterServerWithBodyWithResponse Add a server to a pool, as a member of the token's fleet
 	//
 	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-	// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+	// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server ends.
 	// A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 	// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 	//
@@ -3415,7 +3415,7 @@ type ClientWithResponsesInterface interface {
 	// RegisterServerWithResponse Add a server to a pool, as a member of the token's fleet
 	//
 	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-	// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+	// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server ends.
 	// A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 	// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 	//
@@ -3440,7 +3440,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReturnFromRebootWithBodyWithResponse End a server's drains for a reboot
 	//
-	// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+	// Ends those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -3449,7 +3449,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReturnFromRebootWithResponse End a server's drains for a reboot
 	//
-	// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+	// Ends those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -18090,7 +18090,7 @@ func (c *ClientWithResponses) GetConfigWithResponse(ctx context.Context, reqEdit
 // PutConfigWithBodyWithResponse Replace or merge the configuration document
 //
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
-// With `dryRun=true`, returns the plan and changes nothing.
+// With `dryRun=true`, returns the preview and changes nothing.
 // Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 // So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
 // until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
@@ -18111,7 +18111,7 @@ func (c *ClientWithResponses) PutConfigWithBodyWithResponse(ctx context.Context,
 // PutConfigWithResponse Replace or merge the configuration document
 //
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
-// With `dryRun=true`, returns the plan and changes nothing.
+// With `dryRun=true`, returns the preview and changes nothing.
 // Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
 // So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
 // until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
@@ -18180,9 +18180,9 @@ func (c *ClientWithResponses) CreateControlWithResponse(ctx context.Context, par
 	return ParseCreateControlResponse(rsp)
 }
 
-// DeleteControlWithResponse Lift a control
+// DeleteControlWithResponse End a drain, share or forced state
 //
-// Lifts the control immediately, or with `over` in ten equal steps, and then deletes it.
+// Ends the control immediately, or with `over` in ten equal steps, and then deletes it.
 // Returns `unsafe` if a control that it overrides would then cause harm.
 //
 // Returns a wrapper object for the known response body format(s).
@@ -18692,7 +18692,7 @@ func (c *ClientWithResponses) GetDrillWithResponse(ctx context.Context, id Drill
 
 // AbortDrillWithResponse Abort a drill
 //
-// Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks. The drains of a real failover stay.
+// Atomically ends the drill's drains and simulated outages. It does not undo the effects of webhooks. The drains of a real failover stay.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -18754,7 +18754,7 @@ func (c *ClientWithResponses) SkipDrillStepWithResponse(ctx context.Context, id 
 //
 // A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
 // An operator's drain of a registered server ends once that has been gone for its `removeAfter`, but returns if the machine does.
-// The last 1,000 drains of each kind are remembered, and lifting one of them still succeeds.
+// The last 1,000 drains of each kind are remembered, and undraining one of them still succeeds.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -20592,7 +20592,7 @@ func (c *ClientWithResponses) PutServiceWithResponse(ctx context.Context, name s
 
 // GetAvailabilityWithResponse Read a service's availability
 //
-// Returns the time that the service spent in each state, by the probes' findings, and what its failovers cost.
+// Returns the time that the service spent in each state, by the probes' findings, and what its automatic failovers cost.
 // It merges the records of all nodes, waiting up to 2 seconds. Time that no node recorded is unknown, and never counts as up.
 //
 // Returns a wrapper object for the known response body format(s).
@@ -20833,7 +20833,7 @@ func (c *ClientWithResponses) DrainForRebootWithResponse(ctx context.Context, bo
 // RegisterServerWithBodyWithResponse Add a server to a pool, as a member of the token's fleet
 //
 // A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server ends.
 // A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 // It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 //
@@ -20851,7 +20851,7 @@ func (c *ClientWithResponses) RegisterServerWithBodyWithResponse(ctx context.Con
 // RegisterServerWithResponse Add a server to a pool, as a member of the token's fleet
 //
 // A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
-// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server is lifted.
+// Another server of the fleet with one of the addresses is replaced, and passes on its drains. The fleet's own drain of the server ends.
 // A new machine also replaces, in any pool, a server with its address that has been down for its `removeAfter`, and inherits nothing from it.
 // It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
 //
@@ -20894,7 +20894,7 @@ func (c *ClientWithResponses) RemoveServerWithResponse(ctx context.Context, body
 
 // ReturnFromRebootWithBodyWithResponse End a server's drains for a reboot
 //
-// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+// Ends those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -20909,7 +20909,7 @@ func (c *ClientWithResponses) ReturnFromRebootWithBodyWithResponse(ctx context.C
 
 // ReturnFromRebootWithResponse End a server's drains for a reboot
 //
-// Lifts those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
+// Ends those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

@@ -128,7 +128,7 @@ type ServerInterface interface {
 	// CreateControl Create a control
 	// (POST /controls)
 	CreateControl(c *gin.Context, params CreateControlParams)
-	// DeleteControl Lift a control
+	// DeleteControl End a drain, share or forced state
 	// (DELETE /controls/{id})
 	DeleteControl(c *gin.Context, id string, params DeleteControlParams)
 	// GetControl Read a control and its progress
