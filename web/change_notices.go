@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// noticeInterval is the least time between two notices of change on one stream.
-const noticeInterval = 250 * time.Millisecond
+// noticeDelay is how long a notice waits for the rest of a change. A node notes one change several times, once for each
+// of its events, and a page reads everything again for each notice.
+const noticeDelay = 100 * time.Millisecond
 
 // changeTracker is implemented by a [Node] that knows when its state or answers change.
 type changeTracker interface {
@@ -28,10 +29,9 @@ func changeNotices(ctx context.Context, node changeTracker) <-chan string {
 				return
 			}
 
-			rested := time.After(noticeInterval)
 			select {
 			case <-changed:
-				<-rested
+				time.Sleep(noticeDelay)
 			case <-ctx.Done():
 				return
 			}

@@ -14,7 +14,11 @@ type Readable = PathsWithMethod<paths, 'get'>
 const configuration = new Set<string>(['/config', ...kinds.map((kind) => kind.path)])
 const revisions = new Map<string, string | undefined>() // of those, as last read
 
-const ofStateAlone = new Set<unknown>([...configuration, '/answers', '/pool-health', '/servers', '/safety'])
+const ofStateAlone = new Set<unknown>([
+  ...configuration,
+  ...['/answers', '/pool-health', '/servers', '/safety', '/geo/points'],
+  ...['/zones', '/revisions', '/audit', '/session', '/users'],
+])
 
 /** Whether the expiry of cached answers can matter to a query. It changes no state, so the large reads are spared. */
 export const mayShowWindows = (query: Query) => !ofStateAlone.has(query.queryKey[0])
