@@ -11,12 +11,12 @@ import { useServerCounts } from '../../api/serverHealth'
 import { groupBy } from '../../api/standing'
 import { CopyAs } from '../../shared/CopyAs'
 import { ErrorBox } from '../../shared/ErrorBox'
+import { Estimated } from '../../shared/Estimated'
 import { later } from '../../shared/later'
 import { useRegionLoads } from '../../shared/loads'
 import { LoadsTime } from '../../shared/LoadsTime'
 import { Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
-import { weightedBy } from '../../shared/sources'
 import { colors } from '../../shared/map/colors'
 import { count } from '../../shared/number'
 import { ShareBar } from '../../shared/Share'
@@ -91,7 +91,7 @@ export default function Overview() {
       {running.map((d) => <RunningNow key={d.id} drill={d} />)}
       <div className="overview">
         <div>
-          <Panel title="Traffic by region" note={body && <>{loads && <>The figures are loads, reported <LoadsTime />. </>}{mapNote(body, !!loads, arcs.length > 0)}</>}>
+          <Panel title="Traffic by region" note={body && <>{loads ? <>The figures are loads, reported <LoadsTime /></> : <>Client percentages are <Estimated sources={body.sources} at={answers.dataUpdatedAt} /></>}. {mapNote(body, arcs.length > 0)}</>}>
             {answers.error && !body && <ErrorBox error={answers.error} retry={() => void answers.refetch()} />}
             <WorldMap label="World map. Each country has the colour of the region that serves it. The Regions table lists the shares."
               shade={shade} markers={marks} arcs={arcs} open={open} pick={pick} />
@@ -120,9 +120,8 @@ function CopyStatus() {
   return <CopyAs curl={{ path: '/status' }} cli="status" json={useQuery(statusQuery).data?.body} />
 }
 
-function mapNote({ services, leftOut, sources }: Schemas['Answers'], loads: boolean, moving: boolean): string {
+function mapNote({ services, leftOut }: Schemas['Answers'], moving: boolean): string {
   return [
-    !loads && `Client percentages are ${weightedBy(sources)}.`,
     leftOut > 0 && `The map covers ${count(services)} of ${count(services + leftOut)} services.`,
     moving ? 'Curved lines show moves until cached answers expire.' : 'Click a place to see its DNS answer.',
   ].filter(Boolean).join(' ')

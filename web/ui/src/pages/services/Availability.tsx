@@ -11,6 +11,7 @@ import { Loaded } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { Points } from '../../shared/Points'
 import { StatusBadge, stateColor } from '../../shared/Status'
+import { Time } from '../../shared/Time'
 import { serviceStates } from '../incidents/states'
 import { notAsked } from '../incidents/words'
 import css from './Availability.module.css'
@@ -161,7 +162,7 @@ export function Availability({ name }: { name: string }) {
             <Caveats of={body} />
             <Text size="xs" c="dimmed" mt="xs">
               The percentage follows the probes. It counts “served elsewhere” as available, and leaves out detection and
-              cached answers.
+              cached answers. It is as of <Time at={query.dataUpdatedAt} />.
             </Text>
           </>
         )}

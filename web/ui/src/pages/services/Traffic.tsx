@@ -8,13 +8,13 @@ import { groupBy } from '../../api/standing'
 import { countryName } from '../../shared/Effect'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { useRegionLoads } from '../../shared/loads'
+import { Estimated } from '../../shared/Estimated'
 import { LoadsTime } from '../../shared/LoadsTime'
 import { WorldMap } from '../../shared/map'
 import { count } from '../../shared/number'
 import { Panel } from '../../shared/Panel'
 import { ShareBar } from '../../shared/Share'
 import { topPercents } from '../../shared/shares'
-import { weightedBy } from '../../shared/sources'
 import {
   type Answers,
   markers,
@@ -70,7 +70,9 @@ export function Traffic({ name, answers, pools, located }: Props) {
       The loads of this service’s pools, reported <LoadsTime />.
     </>
   ) : (
-    `Answers to ${body.type} queries, ${weightedBy(body.sources)}.`
+    <>
+      Answers to {body.type} queries, <Estimated sources={body.sources} at={answers.dataUpdatedAt} />.
+    </>
   )
   return (
     <Panel
@@ -101,7 +103,7 @@ export function Traffic({ name, answers, pools, located }: Props) {
               and {count(rows.length - most)} more regions
             </Text>
           )}
-          {located && <Countries body={body} />}
+          {located && <Countries body={body} at={answers.dataUpdatedAt} />}
         </div>
       </div>
     </Panel>
@@ -151,7 +153,7 @@ function ServiceMap({ name, pools, body, color }: MapProps) {
   )
 }
 
-function Countries({ body: { countries, sources } }: { body: Answers }) {
+function Countries({ body: { countries, sources }, at }: { body: Answers; at: number }) {
   const texts = topPercents(
     countries.map((c) => c.weight),
     8,
@@ -159,7 +161,7 @@ function Countries({ body: { countries, sources } }: { body: Answers }) {
   return (
     <>
       <Text size="xs" c="dimmed" mt="sm" mb={4}>
-        Top countries, {weightedBy(sources)}
+        Top countries, <Estimated sources={sources} at={at} />
       </Text>
       <table className="shares">
         <tbody>

@@ -12,10 +12,10 @@ import { CopyAs, shell } from '../../shared/CopyAs'
 import { EffectTable, Unmonitored } from '../../shared/Effect'
 import { EmptyState } from '../../shared/EmptyState'
 import { ErrorBox } from '../../shared/ErrorBox'
+import { Estimated } from '../../shared/Estimated'
 import { Go } from '../../shared/Go'
 import { Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
-import { weightedBy } from '../../shared/sources'
 import { Pipeline } from '../../shared/Pipeline'
 import { ShareBar } from '../../shared/Share'
 import { shift } from '../../shared/shares'
@@ -144,7 +144,7 @@ function World({ q, inside, name, explained, set }: { q: Question; inside?: true
   const textsBefore = worldShares(now.data?.body)
   const pick = (country: string, at: [number, number]) => void clientAt(country, at).then((client) => { if (client) set({ client }) })
   return (
-    <Panel title="Traffic by region" note={body && `Client percentages are ${weightedBy(body.sources)}. Click a place to see the DNS answer that clients there get.`}
+    <Panel title="Traffic by region" note={body && <>Client percentages are <Estimated sources={body.sources} at={(show === 'now' ? now : then).dataUpdatedAt} />. Click a place to see the DNS answer that clients there get.</>}
       actions={changed && <SegmentedControl size="xs" aria-label="What the map shows" value={show} onChange={(v) => set({ show: v === 'then' ? undefined : v as Show })} data={[{ value: 'now', label: 'Now' }, { value: 'then', label: 'Simulated' }, { value: 'moved', label: 'Changes only' }]} />}>
       {!body && <Skeleton height={260} />}
       {body && (
