@@ -3,7 +3,7 @@ import { figures, following } from './lib/follow.mjs'
 // A region's share of all clients, which is estimated from the demo's requests.
 const worldShares = /(?<=^\t[\w-]+\t)[\d.]+ %$/gm
 
-export default following('forecasts and the cluster', {
+const pages = {
   '/incidents': [],
   '/what-if?name=www.example.com&client=US': [/index \d+/g, worldShares],
   '/capacity': [figures],
@@ -11,4 +11,6 @@ export default following('forecasts and the cluster', {
   '/cluster': [figures],
   '/queries': [],
   '/notifications': [],
-})
+}
+
+export default following('forecasts and the cluster', pages, { incident: true })

@@ -1,3 +1,5 @@
 import { figures, following, plan } from './lib/follow.mjs'
 
-export default following('drains and drills', { '/controls': [figures], '/drills': [], [plan]: [figures] }, true)
+const pages = { '/controls': [figures], '/drills': [], [plan]: [figures] }
+
+export default following('drains and drills', pages, { runs: true })

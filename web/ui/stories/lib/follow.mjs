@@ -13,9 +13,10 @@ export const loads = /[\d.,]+k? \(<?[\d.]+ ?%\)/g
 /**
  * Returns a story that keeps pages open through a failure, a drain, a drill, a real failover and a colleague's changes.
  * `pages` has, by path, the figures that change by themselves. With `runs`, it also keeps open the failover dialog and
- * the pages of what it starts. Each page needs a browser, so a story takes only a few.
+ * the pages of what it starts, and with `incident`, the page of the first failure. Each page needs a browser, so a story
+ * takes only a few.
  */
-export const following = (what, pages, runs = false) => ({
+export const following = (what, pages, { runs = false, incident = false } = {}) => ({
   title: `open pages on ${what} equal reloaded ones, whatever happens`,
   long: 'keeps many browsers open, and reloads each page five times',
   fresh: true,
@@ -46,6 +47,16 @@ export const following = (what, pages, runs = false) => ({
         90_000,
       )
 
+    const newestIncident = async () => {
+      let path
+      await s.until('an incident is on record', async () => {
+        const { body } = await s.put('GET', '/incidents')
+        assert.ok(body.items.length > 0)
+        path = `/incidents/${body.items[0].id}`
+      })
+      return path
+    }
+
     for (const [path, measured] of Object.entries(pages)) await keepOpen(path, measured)
 
     const openDialog = async (page) => {
@@ -65,6 +76,7 @@ export const following = (what, pages, runs = false) => ({
     await s.step('a failure', async () => {
       await s.world.faults('break', 'eu-central')
       await regionIs('eu-central', 'down')
+      if (incident) await keepOpen(await newestIncident(), [figures])
       await compare()
 
       await s.world.faults('heal', 'eu-central')
