@@ -54,18 +54,18 @@ var targetNouns = map[string]string{
 	"server": "", "backend": "", "endpoint": "", "region": "region/", "provider": "provider/", "pool": "pool/", "service": "service/",
 }
 
-// strayNames says what a name means after a command that takes none. For other groups of commands, it is one to show.
-var strayNames = map[string]action{
-	"status": {read: "describe"},
-	"drill":  {advice: "drill start {PLAN}  # rehearse a plan\ndrill start --outage {TARGET}\ndrill show {ID}"},
-	"failover": {advice: "failover start {PLAN} --reason TEXT  # run a plan for real\n" +
-		"drain {TARGET} --reason TEXT  # move clients without a plan\nfailover show {ID}"},
-	"check":   {advice: "check -f {FILE}  # a document\ndescribe {NAME}  # the health of anything else"},
-	"apply":   {advice: "apply -f {FILE}"},
-	"plan":    {advice: "plan -f {FILE}  # preview a document\nget drill-plans {PLAN}"},
-	"audit":   {advice: "audit --object {OBJECT}\naudit --help"},
-	"history": {advice: "diff {REVISION}\naudit --object {OBJECT}"},
-	"context": {advice: "context use {NAME}\ncontext show {NAME}"},
+// strayNames has the advice for a name after a command that takes none. After other groups, a name is one to show.
+var strayNames = map[string]string{
+	"status": "describe {NAME}", // not run, because it succeeds for what is down, and a script would take that for health
+	"drill":  "drill start {PLAN}  # rehearse a plan\ndrill start --outage {TARGET}\ndrill show {ID}",
+	"failover": "failover start {PLAN} --reason TEXT  # run a plan for real\n" +
+		"drain {TARGET} --reason TEXT  # move clients without a plan\nfailover show {ID}",
+	"check":   "check -f {FILE}  # a document\ndescribe {NAME}  # the health of anything else",
+	"apply":   "apply -f {FILE}",
+	"plan":    "plan -f {FILE}  # preview a document\nget drill-plans {PLAN}",
+	"audit":   "audit --object {OBJECT}\naudit --help",
+	"history": "diff {REVISION}\naudit --object {OBJECT}",
+	"context": "context use {NAME}\ncontext show {NAME}",
 }
 
 // findAction returns the action that the first one or two words name, and their number, which is 0 if there is none.
@@ -126,11 +126,11 @@ func guessAtName(cmd *cobra.Command, s subject, words, rest []string) *guess {
 		return nil
 	}
 
-	switch a, ok := strayNames[strings.Join(path, " ")]; {
-	case a.read != "":
-		return a.guess(words, len(path), "", rest)
-	case ok:
-		return &guess{advice: adviceFor(words, a.advice, name)}
+	if advice, ok := strayNames[strings.Join(path, " ")]; ok {
+		return &guess{advice: adviceFor(words, advice, name)}
+	}
+
+	switch {
 	case !cmd.HasSubCommands() || !placeholder.MatchString(s.show):
 		return nil
 	case cli.LooksLikeHost(name): // it cannot be meant as a subcommand

@@ -23,7 +23,6 @@ func TestGuessedReadsPrintWhatTheCommandDoes(t *testing.T) {
 		"get incidents": "incidents", "incidents list": "incidents", "failover plans": "drill plans",
 		"region list": "get regions", "pools": "get pools", "tokens list": "token list",
 		"ls": "service list", "show us-east": "describe region/us-east", "describe pool web-eu": "describe pool/web-eu",
-		"status us-east": "describe us-east", "status www.example.com -o json": "describe www.example.com -o json",
 		"service www.example.com": "describe service/www.example.com", "server 192.0.2.11": "get health 192.0.2.11",
 		"zone example.com": "get zones example.com", "server health": "server list", "cluster health": "cluster status",
 		"server probe 192.0.2.11": "probe 192.0.2.11", "probe server b": "probe b", "ping b": "probe b",
@@ -56,6 +55,7 @@ func TestGuessedChangesOnlyNameTheCommand(t *testing.T) {
 		"drain cancel us-east --reason r":      "meridian undrain us-east",
 		"zones delete example.com --yes":       "meridian zone delete",
 		"source delete x":                      "meridian source forget x",
+		"status us-east":                       "meridian describe us-east",
 		"drill leave-us":                       "meridian drill start leave-us",
 		"failover leave-us --reason r":         "meridian failover start leave-us",
 		"plan run leave-us":                    "meridian drill start leave-us",
@@ -130,8 +130,8 @@ func TestGuessesLeadToRealCommands(t *testing.T) {
 	for _, a := range actions {
 		all = append(all, subject{show: a.read, update: a.advice})
 	}
-	for _, a := range strayNames {
-		all = append(all, subject{show: a.read, update: a.advice})
+	for _, advice := range strayNames {
+		all = append(all, subject{update: advice})
 	}
 
 	for _, s := range all {
