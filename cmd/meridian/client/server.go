@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -172,11 +173,25 @@ func resolveServer(ctx context.Context, g *cli.GlobalFlags, text string) (string
 	}
 
 	for _, s := range list.Items {
-		if s.Address != "" && slices.Contains(s.Endpoints, target) {
-			return s.Address, nil
+		if s.Address == "" || !slices.Contains(s.Endpoints, target) {
+			continue
 		}
+
+		if strings.Contains(text, "/") && inSeveralPools(s.Endpoints) { // the user may mean only that pool
+			return "", fmt.Errorf("%s is the server %s, which is in other pools too; give that address to mean all of them, and --service for only one service's", text, s.Address)
+		}
+		return s.Address, nil
 	}
 	return "", fmt.Errorf("%s is not a server with an address; see meridian server list", target)
+}
+
+// inSeveralPools reports whether some endpoints belong to more than one pool.
+func inSeveralPools(endpoints []string) bool {
+	first, _ := policy.SplitEndpointID(endpoints[0])
+	return slices.ContainsFunc(endpoints, func(id string) bool {
+		pool, _ := policy.SplitEndpointID(id)
+		return pool != first
+	})
 }
 
 // serverAddresses lists the servers, for completion.

@@ -94,6 +94,12 @@ func TestServerCommandsTakeAName(t *testing.T) {
 	wantOutput(t, addr, "server remove web-eu --yes", 1, `"web-eu" is pool/web-eu, but only`)
 	wantOutput(t, addr, "server remove pool/web-eu --yes", 1, "pool/web-eu is not a server")
 	wantOutput(t, addr, "server remove gone.example.net --yes", 1, "no server has the address gone.example.net")
+
+	pool = "pools: [{name: api, region: us-east, endpoints: [{name: a, address: 192.0.2.11}]}]"
+	if out, code := runLine(t, addr, "apply -f - --yes", pool); code != 0 {
+		t.Fatal(out)
+	}
+	wantOutput(t, addr, "server remove api/a --yes", 1, "192.0.2.11, which is in other pools too")
 }
 
 func TestAScopeCanBeANameAlone(t *testing.T) {
