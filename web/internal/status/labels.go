@@ -16,9 +16,6 @@ import (
 // drainedWord is what an ordinary drain does to its servers.
 const drainedWord = "drained"
 
-// unmeasuredWords ends the label of drained servers whose health is unknown.
-const unmeasuredWords = ", and not measured"
-
 // A Labeler words the states of servers under controls, so that no control hides a failure. The status, the tables and
 // the UI all show its words. It is not safe for concurrent use.
 type Labeler struct {
@@ -72,6 +69,11 @@ func (n *probeCount) add(probed string, monitored bool) {
 	}
 }
 
+// unmeasured reports whether the health of a monitored endpoint is unknown.
+func (n probeCount) unmeasured() bool {
+	return n.up+n.degraded+n.down+n.unmonitored < n.all
+}
+
 // trouble says what is wrong with the endpoints, or returns "" if nothing is known to be.
 func (n probeCount) trouble() (string, api.EndpointState) {
 	switch {
@@ -93,8 +95,8 @@ func (n probeCount) drainedLabel(held string) *api.StateLabel {
 		label.Text, label.Tone = trouble+", and "+held, tone
 	case n.unmonitored == n.all:
 		label.Text += ", and not monitored"
-	case n.up+n.unmonitored < n.all:
-		label.Text += unmeasuredWords
+	case n.unmeasured():
+		label.Text += ", and not measured"
 	case held != drainedWord:
 		label.Text = "up, but " + held
 	}
@@ -181,6 +183,15 @@ func (l *Labeler) Endpoint(h *policy.EndpointHealth) *api.StateLabel {
 	return g.Label(api.EndpointState(h.State))
 }
 
+// count counts endpoints by what their probes find, whatever the controls say.
+func (l *Labeler) count(endpoints iter.Seq2[*policy.Pool, *policy.Endpoint]) (n probeCount) {
+	for pool, e := range endpoints {
+		monitors, _ := pool.MonitorsOf(e).Names()
+		n.add(l.view.Probed(pool, e), len(monitors) > 0)
+	}
+	return n
+}
+
 // Control returns the label of the endpoints that a control covers. It returns nil if the control has not started, or
 // is no full drain or simulated outage and nothing is wrong with them.
 func (l *Labeler) Control(c *policy.Control, covered iter.Seq2[*policy.Pool, *policy.Endpoint]) *api.StateLabel {
@@ -188,12 +199,7 @@ func (l *Labeler) Control(c *policy.Control, covered iter.Seq2[*policy.Pool, *po
 		return nil
 	}
 
-	var n probeCount
-	for pool, e := range covered {
-		monitors, _ := pool.MonitorsOf(e).Names()
-		n.add(l.view.Probed(pool, e), len(monitors) > 0)
-	}
-
+	n := l.count(covered)
 	trouble, tone := n.trouble()
 	switch {
 	case n.all == 0:

@@ -183,7 +183,7 @@ func (v *survey) describeControl(f *finding, p *problem) {
 	all := len(v.servers.Names(f.endpoints()...))
 	down := len(v.servers.Names(byStatus[policy.Down]...))
 	deadAddresses := snapshot.DeadAddresses(v.addressesOf(byStatus[policy.Up]))
-	label := v.labels.Control(c, v.snap.State.CoveredEndpoints(c.Selection()))
+	covered := v.snap.State.CoveredEndpoints(c.Selection())
 
 	switch {
 	case c.Action == policy.ForceUp:
@@ -200,7 +200,7 @@ func (v *survey) describeControl(f *finding, p *problem) {
 		p.Next = fmt.Sprintf("%s %s down. After the repair", countOf(down, all, "server"), verb(down, "is", "are"))
 	case deadAddresses != "":
 		p.Next = "It is up, but " + deadAddresses + ". After the repair"
-	case byStatus[policy.Unknown] != nil, label != nil && strings.HasSuffix(label.Text, unmeasuredWords):
+	case byStatus[policy.Unknown] != nil, v.labels.count(covered).unmeasured():
 		p.Next = "If the work is done"
 	default:
 		p.Next = "It is healthy. If the work is done"
@@ -210,7 +210,7 @@ func (v *survey) describeControl(f *finding, p *problem) {
 	if f.Effect != assess.ServesErrors {
 		p.Tone = toneDrained
 	}
-	if label != nil && label.Tone != toneDrained {
+	if label := v.labels.Control(c, covered); label != nil && label.Tone != toneDrained {
 		p.Tone = label.Tone
 	}
 }
