@@ -27,8 +27,8 @@ export interface RegionRow {
   color: string
 }
 
-/** When a region left its usual state, if it has. */
-const sinceOf = (r: RegionRow) => r.control && !notStarted.includes(r.control.phase) ? r.control.startsAt ?? r.control.createdAt : r.standing?.since
+/** When a region entered its state, unless that is the usual one. A ramp or a share leaves its servers up, so the control dates those. */
+const sinceOf = (r: RegionRow) => r.standing?.since ?? (r.control && !notStarted.includes(r.control.phase) ? r.control.startsAt ?? r.control.createdAt : undefined)
 
 /** Reports whether it is known how many of a region's servers work. */
 const isMeasured = (s: Standing) => !unmonitoredWord(s) && !(toneOf(s) === 'drained' && s.drainedUp === 0)
