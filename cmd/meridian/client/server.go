@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -22,8 +21,8 @@ func serverCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "server",
 		Short: "List, add, replace and remove the servers behind your services",
 		Long: `A server is a machine or load balancer that your services send clients to. These commands
-find it by its address, its name or POOL/NAME, and edit all its pools for you, in one change
-that meridian undo reverses.
+find it by its address, or by a name that only one pool has, and edit all its pools for you,
+in one change that meridian undo reverses.
 
 To take a server out for a while, use meridian drain ADDRESS. For Meridian's own nodes, see
 meridian cluster and meridian serve.`,
@@ -173,25 +172,31 @@ func resolveServer(ctx context.Context, g *cli.GlobalFlags, text string) (string
 	}
 
 	for _, s := range list.Items {
-		if s.Address == "" || !slices.Contains(s.Endpoints, target) {
-			continue
+		if s.Address != "" && slices.Contains(s.Endpoints, target) {
+			return s.Address, nil
 		}
-
-		if strings.Contains(text, "/") && inSeveralPools(s.Endpoints) { // the user may mean only that pool
-			return "", fmt.Errorf("%s is the server %s, which is in other pools too; give that address to mean all of them, and --service for only one service's", text, s.Address)
-		}
-		return s.Address, nil
 	}
 	return "", fmt.Errorf("%s is not a server with an address; see meridian server list", target)
 }
 
-// inSeveralPools reports whether some endpoints belong to more than one pool.
-func inSeveralPools(endpoints []string) bool {
-	first, _ := policy.SplitEndpointID(endpoints[0])
-	return slices.ContainsFunc(endpoints, func(id string) bool {
-		pool, _ := policy.SplitEndpointID(id)
-		return pool != first
-	})
+// resolveServerToEdit is like resolveServer, but refuses POOL/NAME if the edit would reach further entries, which the
+// user has not named.
+func resolveServerToEdit(ctx context.Context, g *cli.GlobalFlags, text string) (string, error) {
+	address, err := resolveServer(ctx, g, text)
+	if err != nil || !strings.Contains(text, "/") || strings.HasPrefix(text, "address/") {
+		return address, err
+	}
+
+	conn, err := g.Connect()
+	if err != nil {
+		return "", err
+	}
+
+	ids, err := conn.EndpointsAt(ctx, "address/"+address)
+	if len(ids) > 1 {
+		return "", fmt.Errorf("%s has the address %s, which would change all of %s; give that address instead, with --service for only one service", text, address, cli.ShortList(ids))
+	}
+	return address, err
 }
 
 // serverAddresses lists the servers, for completion.
@@ -267,7 +272,7 @@ A drain of the old address does not cover the new one; the command warns of that
 				return errors.New("give the old and the new address, as in: meridian server replace 192.0.2.10 192.0.2.20")
 			}
 
-			if e.outline.Address, err = resolveServer(cmd.Context(), g, args[0]); err != nil {
+			if e.outline.Address, err = resolveServerToEdit(cmd.Context(), g, args[0]); err != nil {
 				return err
 			}
 
@@ -295,7 +300,7 @@ meridian service delete. To take a server out only for a while, use meridian dra
 		Args:              cli.ExactlyOneArg("ADDRESS", "from meridian server list"),
 		ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if e.outline.Address, err = resolveServer(cmd.Context(), g, args[0]); err != nil {
+			if e.outline.Address, err = resolveServerToEdit(cmd.Context(), g, args[0]); err != nil {
 				return err
 			}
 			return e.run(cmd, g)

@@ -95,11 +95,13 @@ func TestServerCommandsTakeAName(t *testing.T) {
 	wantOutput(t, addr, "server remove pool/web-eu --yes", 1, "pool/web-eu is not a server")
 	wantOutput(t, addr, "server remove gone.example.net --yes", 1, "no server has the address gone.example.net")
 
-	pool = "pools: [{name: api, region: us-east, endpoints: [{name: a, address: 192.0.2.11}]}]"
+	pool = "pools: [{name: api, region: us-east, endpoints: [{name: a, addresses: [192.0.2.11, '2001:db8::11']}]}]"
 	if out, code := runLine(t, addr, "apply -f - --yes", pool); code != 0 {
 		t.Fatal(out)
 	}
-	wantOutput(t, addr, "server remove api/a --yes", 1, "192.0.2.11, which is in other pools too")
+	wantOutput(t, addr, "server remove api/a --yes", 1, "would change all of", "web-us-east/a")
+	wantOutput(t, addr, "server replace web-us-east/a 192.0.2.99 --yes", 1, "would change all of", "api/a")
+	wantOutput(t, addr, "server list api/a", 0, "192.0.2.11")
 }
 
 func TestAScopeCanBeANameAlone(t *testing.T) {
