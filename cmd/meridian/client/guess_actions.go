@@ -29,7 +29,8 @@ var actions = []action{
 	{names: "simulate,simulate outage,drill outage,break", advice: "drill start --outage {TARGET}", onTarget: true},
 	{names: "test", advice: "probe {SERVER}  # check a server now\ndrill start --outage {TARGET}  # rehearse its outage", onTarget: true},
 	{names: "probe,ping,check", read: "probe", onTarget: true},
-	{names: "explain,why", read: "explain", onTarget: true},
+	{names: "explain", read: "explain", onTarget: true},
+	{names: "why", advice: "describe {TARGET}  # why it is in its state\nexplain {NAME}  # why a client gets its answer", onTarget: true},
 	{names: "dig,lookup,resolve,query", read: "dig", onTarget: true},
 
 	{names: "run,start,rehearse,plan run,plan start,run plan,start plan", advice: runPlan},
@@ -110,7 +111,7 @@ func (a action) guess(words []string, used int, prefix string, rest []string) *g
 	}
 
 	name := ""
-	if used < len(words) {
+	if used == len(words)-1 { // of several words, the first may be a keyword, as in approve drill d17
 		name = prefix + strings.TrimPrefix(words[used], prefix)
 	}
 	return &guess{advice: adviceFor(words[:used], a.advice, name)}
