@@ -41,7 +41,7 @@ func (c Checker) Admission(ctx context.Context) (warnings []string, _ error) {
 func (c Checker) checkIn(ctx context.Context, loads []api.SidecarLoad) (api.SidecarOrders, error) {
 	report := api.SidecarReport{Server: c.s.id.Server, Loads: loads, DryRun: true}
 	orders, _, err := cli.Decode[api.SidecarOrders](cli.ReadResponse(c.s.reports.CheckInSidecar(ctx, report)))
-	return orders, explain(err)
+	return orders, c.s.explainCheckIn(err)
 }
 
 // A Finding is what the check of a job has found.

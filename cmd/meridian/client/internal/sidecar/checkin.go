@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
@@ -83,7 +84,7 @@ func (s *Sidecar) checkIn(ctx context.Context) (api.SidecarOrders, error) {
 	}
 	if err != nil {
 		s.reports.PreferNext()
-		return api.SidecarOrders{}, explain(err)
+		return api.SidecarOrders{}, s.explainCheckIn(err)
 	}
 
 	if res.Header.Get("X-Behind") != "" && time.Since(s.movedAt) >= moveInterval {
@@ -153,8 +154,14 @@ func explain(err error) error {
 		return explained{"the token is unknown, revoked or expired; to enter another, run sudo meridian sidecar setup", err}
 	case hasCode(err, message.NoRoute):
 		return explained{"the node is too old for sidecars; upgrade the cluster", err}
-	case isUnknownServer(err):
-		return explained{err.Error() + ". Set server (--server) to an address, a hostname or POOL/NAME; a name alone will not do", err}
 	}
 	return err
+}
+
+// explainCheckIn is like explain, and also knows that the node finds no server by its name alone.
+func (s *Sidecar) explainCheckIn(err error) error {
+	if isUnknownServer(err) && s.cfg.Server != "" && !strings.ContainsAny(s.cfg.Server, ".:/") {
+		return explained{err.Error() + ". Set server (--server) to an address, a hostname or POOL/NAME; a name alone will not do", err}
+	}
+	return explain(err)
 }

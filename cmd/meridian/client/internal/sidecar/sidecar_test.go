@@ -173,11 +173,14 @@ func TestIdentity(t *testing.T) {
 
 func TestUnknownServerIsToldHowToSpellIt(t *testing.T) {
 	_, cfg := startNode(t, map[string]any{"check-in": api.Problem{Status: 404, Kind: "not-found", Code: message.UnknownEndpoint}})
-	cfg.Server, cfg.Pools, cfg.CloseCommand = "web1", nil, "true"
+	cfg.Pools, cfg.CloseCommand = nil, "true"
 
-	_, err := newSidecar(t, cfg).checkIn(t.Context())
-	if !isUnknownServer(err) || !strings.Contains(err.Error(), "(--server) to an address, a hostname or POOL/NAME") {
-		t.Errorf("got %v, want the node's refusal with the forms of --server", err)
+	for server, want := range map[string]bool{"web1": true, "192.0.2.1": false, "web/web1": false} {
+		cfg.Server = server
+		_, err := newSidecar(t, cfg).checkIn(t.Context())
+		if !isUnknownServer(err) || strings.Contains(err.Error(), "an address, a hostname or POOL/NAME") != want {
+			t.Errorf("%s: got %v, want the node's refusal; with the forms of --server: %t", server, err, want)
+		}
 	}
 }
 
