@@ -315,7 +315,7 @@ func printVantageReports(w io.Writer, c api.CheckHealth) {
 		cli.PrintTable(w, []string{"FROM", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows)
 	}
 	if v := c.Verdict; len(rows) > 0 && len(ballots) > 0 && !v.SinceAt.IsZero() {
-		fmt.Fprintf(w, "VOTED is from the last decision, and not from now. It has been %s since %s.\n", v.Status, sinceText(v.SinceAt))
+		fmt.Fprintf(w, "VOTED is from the last decision, and not from now. The check has been %s since %s.\n", v.Status, sinceText(v.SinceAt))
 	}
 }
 
