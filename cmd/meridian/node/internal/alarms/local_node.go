@@ -36,7 +36,7 @@ func AddLowDisk(a *policy.Alarms, dir string) {
 // AddSlowDisk warns that each write to the disk that holds dir takes some time, unless that is 0.
 func AddSlowDisk(a *policy.Alarms, dir string, write time.Duration) {
 	if write > 0 {
-		alarm.DiskSlow.Raise(a, "the disk of %s is slow: each write takes %v or more, which delays failovers and changes; give it a faster disk, or move other work off this one", dir, write.Truncate(100*time.Millisecond))
+		alarm.DiskSlow.Raise(a, "the disk of %s is slow: each write takes %v or more, which delays automatic failovers and changes; give it a faster disk, or move other work off this one", dir, write.Truncate(100*time.Millisecond))
 	}
 }
 

@@ -135,6 +135,6 @@ func AddAlarm(replies []rpc.Reply[rpc.StatusReply], silence func(id string) time
 	}
 
 	slices.Sort(links)
-	alarm.LargePacketsLost.Raise(a, "large packets are lost %s, although small ones arrive, so changes and failovers may stall; "+
+	alarm.LargePacketsLost.Raise(a, "large packets are lost %s, although small ones arrive, so changes and automatic failovers may stall; "+
 		"check the MTU of the path, and that firewalls let ICMP through", strings.Join(slices.Compact(links), ", "))
 }
