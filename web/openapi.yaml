@@ -8712,7 +8712,7 @@ components:
         poolLabel: {$ref: '#/components/schemas/StateLabel', x-go-type: '*StateLabel', description: 'What `poolState` leaves unsaid.'}
         regionLabel: {$ref: '#/components/schemas/StateLabel', x-go-type: '*StateLabel', description: 'What `regionState` leaves unsaid.'}
         unchecked: {type: integer, description: The number of unknown endpoints that have no monitor.}
-        since: {type: string, format: date-time, description: The latest status change among endpoints that are not up.}
+        since: {type: string, format: date-time, description: 'When the state of an endpoint that is not up last changed, if that is known.'}
       examples: [{"pool": "web-us-east", "region": "us-east", "counts": {"up": 3, "degraded": 0, "down": 1, "drained": 0, "unknown": 0}, "state": "degraded", "poolState": "degraded", "regionState": "degraded", "unchecked": 0, "since": "2026-01-02T03:04:05Z"}]
     PoolHealthList: {description: The health of each pool., type: object, required: [items], properties: {items: {type: array, description: Sorted by pool., items: {$ref: '#/components/schemas/PoolHealth'}}}, examples: [{"items": [{"pool": "web-us-east", "region": "us-east", "counts": {"up": 3, "degraded": 0, "down": 1, "drained": 0, "unknown": 0}, "unchecked": 0}]}]}
     SeenCertificate:

@@ -6741,7 +6741,7 @@ type PoolHealth struct {
 	// RegionState A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	RegionState EndpointState `json:"regionState,omitempty,omitzero"`
 
-	// Since The latest status change among endpoints that are not up.
+	// Since When the state of an endpoint that is not up last changed, if that is known.
 	Since time.Time `json:"since,omitempty,omitzero"`
 
 	// State A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
