@@ -82,11 +82,14 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 			if done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body); err != nil {
 				return err
 			} else if !done {
-				var sole map[string]string
+				var sole, out map[string]string
 				if draft == "" { // a draft may move regions to other providers
 					sole = soleRegions(report.Losses, providersOf(cmd.Context(), conn))
 				}
-				printCapacity(cmd.OutOrStdout(), report, sole)
+				if len(params.Assume) == 0 { // an assumption may contradict the present states
+					out = targetsOut(cmd.Context(), conn)
+				}
+				printCapacity(cmd.OutOrStdout(), report, sole, out)
 			}
 
 			troubled := func(f api.Forecast) bool { return f.Result != capacity.OK && f.Result != capacity.Tight }
@@ -121,6 +124,23 @@ func providersOf(ctx context.Context, conn *cli.Connection) map[string]string {
 	return providers
 }
 
+// targetsOut returns the state of each region and pool that is down or drained now. It is empty if they cannot be read.
+func targetsOut(ctx context.Context, conn *cli.Connection) map[string]string {
+	out := map[string]string{}
+	add := func(target string, state api.EndpointState, label *api.StateLabel) {
+		if state == "down" || state == "drained" {
+			out[target] = stateText(state, label)
+		}
+	}
+
+	list, _, _ := cli.Decode[api.PoolHealthList](cli.ReadResponse(conn.ListPoolHealth(ctx)))
+	for _, h := range list.Items {
+		add("region/"+h.Region, h.RegionState, h.RegionLabel)
+		add("pool/"+h.Pool, h.PoolState, h.PoolLabel)
+	}
+	return out
+}
+
 // soleRegions maps each provider among the losses that has only one region to that region, if it is among them too.
 // Losing either is the same.
 func soleRegions(losses []api.Forecast, providers map[string]string) map[string]string {
@@ -139,8 +159,9 @@ func soleRegions(losses []api.Forecast, providers map[string]string) map[string]
 	return sole
 }
 
-// printCapacity prints a report. It names the providers in sole beside their regions, instead of repeating those.
-func printCapacity(w io.Writer, r api.CapacityReport, sole map[string]string) {
+// printCapacity prints a report. It names the providers in sole beside their regions, instead of repeating those. out
+// has the states of the targets that take no clients now, which a forecast calls only drained even if they are down.
+func printCapacity(w io.Writer, r api.CapacityReport, sole, out map[string]string) {
 	alias := map[string]string{}
 	for provider, region := range sole {
 		alias[region] = provider
@@ -151,7 +172,7 @@ func printCapacity(w io.Writer, r api.CapacityReport, sole map[string]string) {
 		fmt.Fprintln(w, "No region has a server. To add one, see meridian explain region.")
 	}
 	if r.Change != nil {
-		cli.PrintForecast(w, "Before any loss", r.Change, true)
+		cli.PrintForecast(w, "Before any loss", withStates(*r.Change, out), true)
 	}
 
 	for i := range r.Losses {
@@ -165,7 +186,10 @@ func printCapacity(w io.Writer, r api.CapacityReport, sole map[string]string) {
 		} else if r.Peak {
 			title += " now, as no recorded hour is worse"
 		}
-		cli.PrintForecast(w, title, f, true)
+		cli.PrintForecast(w, title, withStates(*f, out), true)
+		if state := out[f.Lost]; state != "" {
+			fmt.Fprintf(w, "  It is already %s.\n", state)
+		}
 		if provider := alias[f.Lost]; provider != "" {
 			fmt.Fprintf(w, "  The same holds for %s, which has no other region.\n", provider)
 		}
@@ -174,4 +198,15 @@ func printCapacity(w io.Writer, r api.CapacityReport, sole map[string]string) {
 	if len(r.Missing) > 0 {
 		fmt.Fprintf(w, "\nThe counts of %s are missing.\n", cli.ShortList(r.Missing))
 	}
+}
+
+// withStates returns a copy of a forecast in which the drained targets have their states from out.
+func withStates(f api.Forecast, out map[string]string) *api.Forecast {
+	f.Targets = slices.Clone(f.Targets)
+	for i, t := range f.Targets {
+		if t.Result == capacity.Drained && out[t.Target] != "" {
+			f.Targets[i].Result = out[t.Target]
+		}
+	}
+	return &f
 }

@@ -15,7 +15,7 @@ func TestCapacityDoesNotRepeatARegionAsItsProvider(t *testing.T) {
 	providers := map[string]string{"region/ap": "provider/aws", "region/us": "provider/aws", "region/eu": "provider/gcp"}
 
 	var out strings.Builder
-	printCapacity(&out, report, soleRegions(report.Losses, providers))
+	printCapacity(&out, report, soleRegions(report.Losses, providers), nil)
 	for text, want := range map[string]bool{
 		"If region/eu is lost": true, "The same holds for provider/gcp": true, "If provider/gcp is lost": false,
 		"If provider/aws is lost": true, "The same holds for provider/aws": false,
@@ -27,5 +27,19 @@ func TestCapacityDoesNotRepeatARegionAsItsProvider(t *testing.T) {
 
 	if sole := soleRegions(report.Losses[4:], providers); len(sole) > 0 {
 		t.Errorf("a provider that was asked for alone is left out: %v", sole)
+	}
+}
+
+func TestCapacitySaysThatADrainedRegionIsDown(t *testing.T) {
+	report := api.CapacityReport{Losses: []api.Forecast{
+		{Lost: "region/eu", Result: "ok", Targets: []api.ForecastLoad{{Target: "region/us", Result: "drained"}}},
+		{Lost: "region/us", Result: "ok"},
+	}}
+
+	var out strings.Builder
+	printCapacity(&out, report, nil, map[string]string{"region/us": "down, and drained"})
+	eu, us, _ := strings.Cut(out.String(), "If region/us is lost")
+	if !strings.Contains(eu, "down, and drained") || !strings.Contains(us, "It is already down, and drained.") {
+		t.Errorf("got\n%s\nwant the state of region/us in its row and under its own loss", &out)
 	}
 }

@@ -15,14 +15,24 @@ import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { percent } from '../../shared/Share'
 import { weightedBy } from '../../shared/sources'
+import { StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
+import { type Out, headline, regionsOut, results } from './headline'
 import { Moves, distanceText } from './Moves'
 import { soleProviders } from './providers'
 import type { CapacitySearch } from './search'
 
 const route = getRouteApi('/app/capacity')
 
-function Loss({ forecast, provider, show }: { forecast: Schemas['Forecast']; provider?: string; show?: () => void }) {
+interface LossProps {
+  forecast: Schemas['Forecast']
+  provider?: string
+  out?: Out
+  show?: () => void
+}
+
+function Loss({ forecast, provider, out, show }: LossProps) {
+  const supposed = forecast.lost ? `If ${forecast.lost} is lost` : 'Before any loss'
   const button = show && forecast.moves.length > 0 && (
     <Button size="compact-xs" variant="default" aria-label={`Show on the map: ${forecast.lost ?? ''}`} onClick={show}>
       Show on the map
@@ -30,12 +40,13 @@ function Loss({ forecast, provider, show }: { forecast: Schemas['Forecast']; pro
   )
   return (
     <Panel
-      title={forecast.lost ? `If ${forecast.lost} is lost` : 'Before any loss'}
+      title={out ? `${forecast.lost ?? ''} is out already` : supposed}
       actions={
         <Group gap="xs">
           {button}
           {forecast.lost && <DrainOrLift target={forecast.lost} />}
-          <ResultBadge result={forecast.result} />
+          {out && <StatusBadge state={out.state} word={out.word} />}
+          {!(out && forecast.result === 'ok') && <ResultBadge result={forecast.result} />}
         </Group>
       }
     >
@@ -66,26 +77,18 @@ function Loss({ forecast, provider, show }: { forecast: Schemas['Forecast']; pro
   )
 }
 
-// The results of a forecast, worst first, each with what it means for the whole page.
-const summaries = {
-  overloaded: 'Some regions would get more load than they can take.',
-  stranded: 'Some clients would have no available server left.',
-  unknown:
-    'Meridian cannot predict the effect of every outage, because some regions have no capacity set or report no load.',
-  tight:
-    'If any one region or provider fails, the other regions can take the traffic, but some would be close to their capacity.',
-  ok: 'If any one region or provider fails, the other regions can take the traffic.',
-}
-const rank = (f: Schemas['Forecast']) => Object.keys(summaries).indexOf(f.result)
+const rank = (f: Schemas['Forecast']) => results.indexOf(f.result)
 
 function Report({
   report,
   regions,
+  out,
   lose,
   show,
 }: {
   report: Schemas['CapacityReport']
   regions: Schemas['Region'][]
+  out: Out[]
   lose?: string
   show: (lose?: string) => void
 }) {
@@ -95,7 +98,10 @@ function Report({
     regions,
   )
   const repeated = new Set<string | undefined>(providers.values())
-  const losses = report.losses.filter((f) => !repeated.has(f.lost)).toSorted((a, b) => rank(a) - rank(b))
+  const outOf = (f: Schemas['Forecast']) => out.find(({ region }) => f.lost === `region/${region}`)
+  const losses = report.losses
+    .filter((f) => !repeated.has(f.lost))
+    .toSorted((a, b) => rank(a) - rank(b) || Number(!!outOf(a)) - Number(!!outOf(b)))
   const worst = losses.at(0)
   if (!worst)
     return (
@@ -108,7 +114,7 @@ function Report({
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} style={{ alignItems: 'start' }}>
       <Panel
-        title={summaries[worst.result as keyof typeof summaries]}
+        title={headline(worst.result, out)}
         actions={<ResultBadge result={worst.result} />}
         style={{ gridColumn: '1 / -1' }}
       >
@@ -134,6 +140,7 @@ function Report({
             key={f.lost}
             forecast={f}
             provider={providers.get(f.lost)}
+            out={outOf(f)}
             show={
               f === shown
                 ? undefined
@@ -161,6 +168,7 @@ export default function Capacity() {
     meta: costly(10_000),
   })
   const regions = useQuery(get('/regions')).data?.body.items ?? []
+  const health = useQuery(get('/pool-health')).data?.body.items ?? []
   const drafts = useQuery(openDrafts).data?.body.items.map((d) => d.id) ?? []
   const assumptions = new Set([
     ...(assume ?? []),
@@ -208,6 +216,7 @@ export default function Capacity() {
           <Report
             report={body}
             regions={draft ? [] : regions} // a draft may move them to other providers
+            out={regionsOut(health, assume)}
             lose={lose}
             show={(target) => {
               set({ lose: target })

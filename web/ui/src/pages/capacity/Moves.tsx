@@ -56,6 +56,9 @@ export function Moves({ moves }: { moves: Schemas['ForecastMove'][] }) {
   if (moves.length === 0) return <Text size="sm">No clients move to another region.</Text>
   return (
     <Stack gap="sm">
+      <Text size="sm" c="dimmed">
+        This is a forecast. A red cross marks a supposed outage, not a real one.
+      </Text>
       <WorldMap
         label="World map: the region that each country's clients move to. The table lists the largest moves."
         shade={shade}
