@@ -16,11 +16,13 @@ type entrySummary struct {
 	scheduled          bool   // the entry created that control, to start later
 	practice           bool
 	run                string // what it did to a drill or a real failover
+	runReason          string // why that was started, if the entry is one of its steps
 }
 
 // summarizeEntry extracts the one-line details from an audit entry and its edits.
 func (s *server) summarizeEntry(state *policy.State, e auditlog.Entry, after map[string]json.RawMessage) entrySummary {
-	summary := entrySummary{reason: e.Reason, run: auditedits.SummarizeRun(state, e, after, s.displayName)}
+	run, runReason := auditedits.SummarizeRun(state, e, after, s.displayName)
+	summary := entrySummary{reason: e.Reason, run: run, runReason: runReason}
 	if at := strings.LastIndex(e.Reason, " (by "); at >= 0 && e.Kind == "draft.publish" { // publishing appends the author
 		summary.reason = e.Reason[:at] + s.replaceTokenIDs(e.Reason[at:])
 	}

@@ -3,6 +3,7 @@ package web_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -101,7 +102,10 @@ func TestChangesNameAFailoverAndItsStarter(t *testing.T) {
 
 	run := decode[api.Drill](r.send("GET", "/drills/d7", "").wantStatus(200))
 	drained := "failover d7 (leave) drained region/us-east; started by " + run.ActorName
-	r.send("GET", "/revisions", "").wantStatus(200).mentions(drained)
+	page := decode[api.RevisionPage](r.send("GET", "/revisions", "").wantStatus(200))
+	if !slices.ContainsFunc(page.Items, func(v api.Revision) bool { return v.Summary == drained && v.Reason == "outage" }) {
+		t.Errorf("revisions = %+v, want %q with the failover's reason", page.Items, drained)
+	}
 	r.send("GET", "/audit", "").wantStatus(200).mentions(drained, "started failover d7 (leave)", "failover d7 (leave) paused", "aborted failover d7 (leave)")
 }
 

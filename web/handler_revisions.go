@@ -66,7 +66,7 @@ func (s *server) renderRevision(state *policy.State, e auditlog.Entry, after map
 	summary := s.summarizeEntry(state, e, after)
 	return api.Revision{
 		Revision: e.Revision, At: time.Unix(0, e.Clock).UTC(), Actor: e.Actor, ActorName: s.actorName(e.Actor), Kind: e.Kind, Object: e.Object,
-		Reason: summary.reason, Objects: max(len(e.Edits), e.Omitted), Rollback: e.Omitted == 0, Seq: e.Seq,
+		Reason: cmp.Or(summary.reason, summary.runReason), Objects: max(len(e.Edits), e.Omitted), Rollback: e.Omitted == 0, Seq: e.Seq,
 		Undo:       e.Revision > oldestRevision(state) && slices.ContainsFunc(e.Edits, change.Undoable),
 		ObjectName: summary.objectName, Action: summary.action, Target: summary.target, Scheduled: summary.scheduled, Practice: summary.practice,
 		Summary: cmp.Or(summary.run, auditedits.Summarize(e, after)), Routine: routine,

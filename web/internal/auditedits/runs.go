@@ -27,20 +27,21 @@ var phaseVerbs = map[string]string{
 
 // An auditedRun is a run as the audit log has it.
 type auditedRun struct {
-	ID, Plan, Phase, Actor string
-	Real                   bool
+	ID, Plan, Phase, Actor, Reason string
+	Real                           bool
 }
 
-// SummarizeRun says in one line what an audit entry did to a drill or a real failover, and who had started that. It returns
-// "" for any other entry. name returns what people call an actor.
-func SummarizeRun(s *policy.State, e auditlog.Entry, after map[string]json.RawMessage, name func(actor string) string) string {
+// SummarizeRun says in one line what an audit entry did to a drill or a real failover, and who had started that. For the
+// leader's steps, which have no reason of their own, it also returns the run's. It returns "" for any other entry. name
+// returns what people call an actor.
+func SummarizeRun(s *policy.State, e auditlog.Entry, after map[string]json.RawMessage, name func(actor string) string) (summary, reason string) {
 	if family, _, _ := strings.Cut(e.Kind, "."); (family != "drill" && family != "failover") || e.Refused != "" {
-		return ""
+		return "", ""
 	}
 
 	run := runOf(s, e, after)
 	if run.ID == "" {
-		return ""
+		return "", ""
 	}
 
 	subject := "drill " + run.ID + " (" + run.Plan + ")"
@@ -51,13 +52,15 @@ func SummarizeRun(s *policy.State, e auditlog.Entry, after map[string]json.RawMe
 	did := controlChanges(e, after)
 	if verb, ok := runDecisions[e.Kind]; ok {
 		if len(did) == 0 {
-			return verb + " " + subject
+			return verb + " " + subject, ""
 		}
-		return verb + " " + subject + ", which " + strings.Join(did, ", ")
+		return verb + " " + subject + ", which " + strings.Join(did, ", "), ""
 	}
 
 	switch verb := phaseVerbs[run.Phase]; {
 	case len(did) > 0:
+	case beganOutage(s, run.ID, e):
+		did = []string{"began a simulated outage"}
 	case verb != "":
 		did = []string{verb}
 	default:
@@ -68,7 +71,7 @@ func SummarizeRun(s *policy.State, e auditlog.Entry, after map[string]json.RawMe
 	if strings.HasPrefix(run.Actor, "node/") {
 		starter = "its schedule"
 	}
-	return subject + " " + strings.Join(did, ", ") + "; started by " + starter
+	return subject + " " + strings.Join(did, ", ") + "; started by " + starter, run.Reason
 }
 
 // runOf returns the run that an entry is about, or the zero value. Its Phase is set only if the entry changed the run.
@@ -85,12 +88,33 @@ func runOf(s *policy.State, e auditlog.Entry, after map[string]json.RawMessage) 
 	}
 
 	if r := s.Drills.Ref(id); r != nil {
-		return auditedRun{ID: id, Plan: r.Plan.Name, Actor: r.Actor, Real: r.Real}
+		return auditedRun{ID: id, Plan: r.Plan.Name, Actor: r.Actor, Reason: r.Reason, Real: r.Real}
 	}
 	if v := s.Reports.Ref(id); v != nil {
-		return auditedRun{ID: id, Plan: v.Plan, Actor: v.Actor, Real: v.Real}
+		return auditedRun{ID: id, Plan: v.Plan, Actor: v.Actor, Reason: v.Reason, Real: v.Real}
 	}
 	return auditedRun{}
+}
+
+// beganOutage reports whether an entry added the control of a run's simulated outage. The audit log cannot show that
+// control once the nodes have detected the outage, because that changes it without an entry.
+func beganOutage(s *policy.State, id string, e auditlog.Entry) bool {
+	var steps []policy.DrillStepRun
+	if r := s.Drills.Ref(id); r != nil {
+		steps = r.Steps
+	} else if v := s.Reports.Ref(id); v != nil {
+		steps = v.Steps
+	}
+
+	for _, step := range steps {
+		added := func(edit auditlog.Edit) bool {
+			return edit.Before == nil && slices.Contains(step.Controls, strings.TrimPrefix(edit.Object, "control/"))
+		}
+		if step.Kind == policy.StepOutage && slices.ContainsFunc(e.Edits, added) {
+			return true
+		}
+	}
+	return false
 }
 
 // controlChanges says what a run's entry did to traffic, as in "drained region/us-east".
