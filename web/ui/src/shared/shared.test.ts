@@ -8,8 +8,9 @@ import type { State } from './Status'
 import { age, brief, fullTime, parseDuration, span, spoken } from './Time'
 import { readClient } from './clients'
 import { applies, because, curl, yamlOf } from './CopyAs'
-import { barsOf, uptime } from './HealthStrip'
+import { barsOf } from './HealthStrip'
 import { type SteerNode, readTree } from './steering'
+import { uptime } from './uptime'
 
 describe('the event stream', () => {
   it('keeps a message that has come in part', () => {
@@ -121,8 +122,9 @@ describe('a health strip', () => {
     expect(barsOf([points[1]!], 0, 40_000, 20_000, 8).map((b) => b.status)).toEqual(['none', 'none', 'down', 'down', 'down', 'down', 'none', 'none'])
   })
   it('counts the time down of the time that is known', () => {
-    expect(uptime(points)).toBeCloseTo(1 - 0.2 / 3)
-    expect(uptime([])).toBeUndefined()
+    const period = { from: new Date(0).toISOString(), to: new Date(100_000).toISOString(), step: '10s' }
+    expect(uptime([{ timeline: points, changes: [] }], period)).toBeCloseTo(1 - 0.2 / 3)
+    expect(uptime([], period)).toBeUndefined()
   })
 })
 

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 
-import { barsOf, uptime } from './HealthStrip'
+import { barsOf } from './HealthStrip'
 import { stepsOf } from './timeline'
+import { uptime } from './uptime'
 
 const at = new Date(0).toISOString()
 
@@ -30,5 +31,8 @@ test('a degraded step shows in the strip, and counts as up', () => {
   expect(barsOf([...degraded, ...steps('up', [0])], 0, 10_000, 10_000, 1)).toMatchObject([
     { status: 'degraded', loss: 0.4 },
   ])
-  expect(uptime(degraded)).toBe(1)
+
+  const timeline = [{ at, status: 'up', down: 0 }] as const
+  const check = { timeline, changes: [], vantages: [{ vantage: 'ns1', points: [{ at, loss: 0.5 }] }] }
+  expect(uptime([check], { from: at, to: new Date(10_000).toISOString(), step: '10s' })).toBe(1)
 })

@@ -7,8 +7,9 @@ import { Chart } from '../../shared/chart'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { useZone } from '../../shared/prefs'
 import { stateColor, stateWord } from '../../shared/Status'
-import { fullTime, parseDuration, span } from '../../shared/Time'
+import { Time, fullTime, parseDuration, span } from '../../shared/Time'
 import { lossText, stepsOf } from '../../shared/timeline'
+import { uptime, uptimeText } from '../../shared/uptime'
 import { Edges } from './Check'
 import css from './Health.module.css'
 import { msText } from './matrix'
@@ -34,21 +35,19 @@ export function Timeline({ id, range }: { id: string; range: (typeof ranges)[num
   if (!body) return <Skeleton height={220} />
   return (
     <Stack gap="lg">
-      {body.checks.map((c) => <Of key={c.check} check={c} from={body.from} to={body.to} step={parseDuration(body.step)} many={body.checks.length > 1} />)}
+      {body.checks.map((c) => <Of key={c.check} check={c} up={uptime([c], body)} from={body.from} to={body.to} step={parseDuration(body.step)} many={body.checks.length > 1} />)}
       {body.missing.length > 0 && <Text size="xs" c="dimmed">No data from unreachable nodes: {body.missing.join(', ')}</Text>}
     </Stack>
   )
 }
 
-function Of({ check, from, to, step, many }: { check: History['checks'][number]; from: string; to: string; step: number; many: boolean }) {
+function Of({ check, up, from, to, step, many }: { check: History['checks'][number]; up?: number; from: string; to: string; step: number; many: boolean }) {
   const [zone] = useZone()
   const begin = new Date(from).getTime(), end = new Date(to).getTime()
-  const down = check.timeline.reduce((s, p) => s + p.down * step, 0)
-  const known = check.timeline.filter((p) => p.status !== 'unknown').length * step
   const { times, lines } = series(check.vantages)
   return (
     <div>
-      <Text size="xs" c="dimmed" mb={4}>{many && <><span className="mono">{check.monitor}</span>: </>}{known > 0 ? `Up ${(100 * (1 - down / known)).toFixed(2)} % of the monitored time` : 'No data yet'} · resolution {span(step).replaceAll(' ', '\u00a0')}</Text>
+      <Text size="xs" c="dimmed" mb={4}>{many && <><span className="mono">{check.monitor}</span>: </>}{up === undefined ? 'No data yet' : <>Up {uptimeText(up)} of the monitored time, as of <Time at={to} /></>} · resolution {span(step).replaceAll(' ', '\u00a0')}</Text>
       <div className={css.strip} role="img" aria-label={`Health from ${from} to ${to}: ${check.changes.length} changes`}>
         {stepsOf(check).map((p) => {
           const at = (new Date(p.at).getTime() - begin) / (end - begin)
