@@ -25,10 +25,11 @@ export function ending(c: Control | undefined, name: string): { verb: string; ph
   return { verb: 'Lift', phrase: `Lift the ${controlKind(c).toLowerCase()} on ${name}` }
 }
 
-/** When a control without an expiry ends. */
-export function openEnd(c: Control): string {
-  if (c.drill) return 'with the drill'
-  return c.action === 'drain' ? 'when undrained' : 'when lifted'
+/** When a control ends: at a time, or in words. A drill's expiry is only its time limit, so it is not the end. */
+export function endOf(c: Pick<Control, 'action' | 'drill' | 'expiresAt'>): { at?: string; words?: string } {
+  if (c.drill) return { words: 'with the drill' }
+  if (c.expiresAt) return { at: c.expiresAt }
+  return { words: c.action === 'drain' ? 'when undrained' : 'when lifted' }
 }
 
 /** A control and those that were set with it on the same server. One address may not cover all of its pools. */

@@ -2,7 +2,7 @@ import { Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 
-import { type Control, openEnd, useControls } from '../../api/controls'
+import { type Control, useControls } from '../../api/controls'
 import { get } from '../../api/queries'
 import { useServers } from '../../api/servers'
 import { Actor } from '../../shared/Actor'
@@ -11,10 +11,10 @@ import { Countdown } from '../../shared/Countdown'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { ControlAction, LiftAction } from '../../shared/Drain'
 import { EmptyState } from '../../shared/EmptyState'
+import { Ends } from '../../shared/Ends'
 import { Go } from '../../shared/Go'
 import { TargetName } from '../../shared/Named'
 import { Loaded, Page } from '../../shared/Page'
-import { Time } from '../../shared/Time'
 import { targetsOf } from '../../shared/targets'
 
 const columns: Column<Control>[] = [
@@ -46,7 +46,7 @@ const columns: Column<Control>[] = [
     key: 'ends',
     title: 'Ends',
     width: '132px',
-    cell: (c) => (c.expiresAt ? <Time at={c.expiresAt} /> : openEnd(c)),
+    cell: (c) => <Ends control={c} />,
   },
   {
     key: 'act',

@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import { getRouteApi } from '@tanstack/react-router'
 
 import type { Schemas } from '../../api/client'
-import { type Control, controlKind, drains, openEnd, useControls } from '../../api/controls'
+import { type Control, controlKind, drains, useControls } from '../../api/controls'
 import { useCluster } from '../../api/guard'
 import { type Servers, useServers } from '../../api/servers'
 import { Actor } from '../../shared/Actor'
@@ -13,6 +13,7 @@ import { type Column, DataTable } from '../../shared/DataTable'
 import { LiftAction } from '../../shared/Drain'
 import { EmptyState } from '../../shared/EmptyState'
 import { EndpointLink } from '../../shared/EndpointLink'
+import { Ends } from '../../shared/Ends'
 import { Go } from '../../shared/Go'
 import { targetText } from '../../shared/kinds'
 import { some } from '../../shared/number'
@@ -224,7 +225,9 @@ function Facts({ control: c }: { control: Control }) {
       </div>
       <div>
         <dt>End</dt>
-        <dd>{c.expiresAt ? <Time at={c.expiresAt} /> : openEnd(c)}</dd>
+        <dd>
+          <Ends control={c} />
+        </dd>
       </div>
       {!!c.window.maxTTL && (
         <div>

@@ -5,11 +5,11 @@ import { type Control, controlKind } from '../../api/controls'
 import { Actor } from '../../shared/Actor'
 import { Countdown } from '../../shared/Countdown'
 import { LiftAction } from '../../shared/Drain'
+import { EndsNote } from '../../shared/Ends'
 import { Go } from '../../shared/Go'
 import { TargetName } from '../../shared/Named'
 import { Panel } from '../../shared/Panel'
 import { RowName } from '../../shared/rowName'
-import { Time } from '../../shared/Time'
 
 const most = 12
 
@@ -46,13 +46,7 @@ function ControlList({ title, list }: { title: string; list: Control[] }) {
             <small>
               {!c.failover && `${controlKind(c)}: `}
               {c.reason} · <Actor id={c.actor} name={c.actorName} />
-              {c.expiresAt && !c.problem && !c.drill && (
-                <>
-                  {' '}
-                  · ends <Time at={c.expiresAt} />
-                </>
-              )}
-              {c.drill && ' · ends with the drill'}
+              <EndsNote control={c} />
             </small>
           </li>
         ))}

@@ -5,6 +5,7 @@ import type { EndpointHealth } from '../../api/standing'
 import { Actor } from '../../shared/Actor'
 import { Countdown } from '../../shared/Countdown'
 import { DrainAction, LiftAction } from '../../shared/Drain'
+import { EndsNote } from '../../shared/Ends'
 import { Go } from '../../shared/Go'
 import { TargetName } from '../../shared/Named'
 import { Panel } from '../../shared/Panel'
@@ -35,12 +36,7 @@ export function Controls({ endpoints, service }: { endpoints: readonly EndpointH
             <Countdown control={c} />
             <small>
               {c.reason} · <Actor id={c.actor} name={c.actorName} /> · <Time at={c.createdAt} />
-              {c.expiresAt && !c.problem && (
-                <>
-                  {' '}
-                  · ends <Time at={c.expiresAt} />
-                </>
-              )}
+              <EndsNote control={c} />
             </small>
           </li>
         ))}
