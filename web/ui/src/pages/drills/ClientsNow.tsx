@@ -5,23 +5,23 @@ import { get } from '../../api/queries'
 import { Go } from '../../shared/Go'
 import { StateIcon, StatusBadge } from '../../shared/Status'
 import { useAssessment } from '../overview/useAssessment'
-import { doneResult } from './failoverResult'
+import { doneResult, doneWord } from './failoverResult'
 import { phaseOf } from './words'
 
 /** How a real failover that is done stands. Today's health reflects on it only while its drains are in force. */
-export function useDoneResult(id: string): ReturnType<typeof doneResult> {
+export function useDoneResult(id: string): Parameters<typeof doneWord>[0] {
   const { status, stale } = useAssessment()
   const inForce = useQuery(get('/controls')).data?.body.items.some((control) => control.failover === id)
 
-  return inForce ? doneResult(stale ? undefined : status) : { state: 'unknown' }
+  return inForce ? { ...doneResult(stale ? undefined : status), inForce } : { state: 'unknown' }
 }
 
 /** The phase of a real failover. Having run all its steps is no good news while a service is down. */
 export function FailoverPhase({ id, phase, size }: { id: string; phase: string; size?: 'sm' | 'md' }) {
-  const { state, trouble } = useDoneResult(id)
+  const result = useDoneResult(id)
   if (phase !== 'done') return <StatusBadge {...phaseOf(phase)} size={size} />
 
-  return <StatusBadge state={state} word={state === 'down' ? `done; ${trouble}` : 'done'} size={size} />
+  return <StatusBadge state={result.state} word={doneWord(result)} size={size} />
 }
 
 /** What clients get now, in the words of the overview. */

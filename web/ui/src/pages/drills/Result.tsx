@@ -46,10 +46,11 @@ export function Recovery({
   rto?: string
   met?: boolean
 }) {
+  if (!achieved && !rto) return null
   if (!achieved)
     return (
       <Text span size="sm" c="dimmed">
-        {rto ? `target ${recoveryText(rto)}` : ''}
+        {rto && `target ${recoveryText(rto)}`}
       </Text>
     )
   return (

@@ -17,7 +17,10 @@ export function RunChecks({ checks = [] }: Props) {
       {others.length > 0 && <Checks checks={others} />}
       {passed.length > 0 && (
         <details className="reasons">
-          <summary>{passed.length === 1 ? '1 check' : `${passed.length} checks`} passed</summary>
+          <summary>
+            {others.length > 0 && `${passed.length} of `}
+            {checks.length === 1 ? '1 check' : `${checks.length} checks`} passed
+          </summary>
           <Checks checks={passed} />
         </details>
       )}

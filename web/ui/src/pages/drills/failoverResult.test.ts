@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 
-import { doneResult } from './failoverResult'
+import { doneResult, doneWord } from './failoverResult'
 
 const none = { all: 2, up: 0, down: 0, degraded: 0, onFallback: 0, unknown: 0, unmonitored: 0 }
 
@@ -17,4 +17,10 @@ test.each([
 
 test('without a status, a run that is done is not measured', () => {
   expect(doneResult().state).toBe('unknown')
+})
+
+test('a run that is done says that its drains stay, unless there is worse to say', () => {
+  expect(doneWord({ state: 'drained', inForce: true })).toBe('done; its drains stay')
+  expect(doneWord({ state: 'down', trouble: 'a service is down', inForce: true })).toBe('done; a service is down')
+  expect(doneWord({ state: 'unknown' })).toBe('done')
 })

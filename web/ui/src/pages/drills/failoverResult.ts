@@ -16,3 +16,9 @@ export function doneResult(status?: Status): { state: State; trouble?: string } 
 
   return { state: status.tone === 'up' ? 'up' : 'drained' }
 }
+
+/** The words for a real failover that is done. `inForce` tells whether any of its drains is left. */
+export function doneWord({ state, trouble, inForce }: ReturnType<typeof doneResult> & { inForce?: boolean }): string {
+  if (state === 'down') return `done; ${trouble}`
+  return inForce ? 'done; its drains stay' : 'done'
+}

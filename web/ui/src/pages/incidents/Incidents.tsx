@@ -54,7 +54,7 @@ const columns: Column<Report>[] = [
   {
     key: 'result',
     title: 'Result',
-    width: '150px',
+    width: '190px',
     sort: (r) => r.result,
     text: (r) => r.result,
     cell: (r) => {
