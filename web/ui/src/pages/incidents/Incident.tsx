@@ -63,6 +63,11 @@ function Incident({ id }: { id: string }) {
         </>
       }
     >
+      {incident.unrepaired && (
+        <Alert color="red" variant="light" p="xs" role="note">
+          {incident.unrepaired}
+        </Alert>
+      )}
       <Facts incident={incident} />
       {doubts.length > 0 && (
         <Alert color="yellow" variant="light" p="xs" role="note" aria-label="What is uncertain">
