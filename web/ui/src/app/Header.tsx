@@ -71,7 +71,7 @@ function ClusterState() {
       {state !== 'up' && <StateIcon state={state} size={11} />}
       <b className="mono from-sm">{c.node}</b>
       {!outOfDate && <span className="from-md">{c.leader ? <>leader <span className="mono">{c.leader}</span></> : <b>no leader</b>}</span>}
-      <span className="num">{outOfDate ? '?' : there}/{voters.length}<span className="from-xs"> {c.members.some((m) => m.edge) ? 'voters' : 'nodes'}</span></span>
+      <span className="num">{outOfDate ? '?' : there}/{voters.length}<span className="unit"> {c.members.some((m) => m.edge) ? 'voters' : 'nodes'}</span></span>
       <span className="num from-lg">synced {age} ago</span>
     </Link>
   )
