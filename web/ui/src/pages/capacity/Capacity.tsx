@@ -7,6 +7,7 @@ import type { Schemas } from '../../api/client'
 import { openDrafts } from '../../api/lists'
 import { get } from '../../api/queries'
 import { costly } from '../../api/refresh'
+import { groupBy } from '../../api/standing'
 import { DrainOrLift } from '../../shared/Drain'
 import { Unmonitored } from '../../shared/Effect'
 import { EmptyState } from '../../shared/EmptyState'
@@ -169,6 +170,7 @@ export default function Capacity() {
   })
   const regions = useQuery(get('/regions')).data?.body.items ?? []
   const health = useQuery(get('/pool-health')).data?.body.items ?? []
+  const standings = groupBy(health, (g) => g.region, 'regionState')
   const drafts = useQuery(openDrafts).data?.body.items.map((d) => d.id) ?? []
   const assumptions = new Set([
     ...(assume ?? []),
@@ -216,7 +218,7 @@ export default function Capacity() {
           <Report
             report={body}
             regions={draft ? [] : regions} // a draft may move them to other providers
-            out={regionsOut(health, assume)}
+            out={regionsOut(standings, assume)}
             lose={lose}
             show={(target) => {
               set({ lose: target })

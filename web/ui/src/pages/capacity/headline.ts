@@ -1,4 +1,4 @@
-import { type PoolHealth, groupBy, standingWord, toneOf } from '../../api/standing'
+import { type Standing, standingWord, toneOf } from '../../api/standing'
 import type { State } from '../../shared/Status'
 
 /** A region that is down or drained now. */
@@ -11,8 +11,8 @@ export interface Out {
 const mostNamed = 2
 
 /** Returns the regions that are down or drained now, except those whose state the forecast assumes. */
-export function regionsOut(groups: readonly PoolHealth[], assume: readonly string[] = []): Out[] {
-  return [...groupBy(groups, (g) => g.region, 'regionState')]
+export function regionsOut(standings: ReadonlyMap<string, Standing>, assume: readonly string[] = []): Out[] {
+  return [...standings]
     .filter(([region, s]) => region && ['down', 'drained'].includes(s.state))
     .filter(([region]) => !assume.some((a) => a.endsWith(`:region/${region}`)))
     .map(([region, s]) => ({ region, state: toneOf(s), word: standingWord(s) ?? s.state }))
