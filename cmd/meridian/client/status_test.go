@@ -138,7 +138,7 @@ func TestBallotExplainsAnErrorBesideUp(t *testing.T) {
 func TestLossOfAnIdleRegionPromisesNothing(t *testing.T) {
 	for moved, want := range map[float64]bool{0: true, 0.3: false} {
 		var out bytes.Buffer
-		printCapacity(&out, api.CapacityReport{Losses: []api.Forecast{{Lost: "region/eu", Result: "ok", Moved: moved}}}, nil)
+		printCapacity(&out, api.CapacityReport{Losses: []api.Forecast{{Lost: "region/eu", Result: "ok", Moved: moved}}}, nil, nil)
 		if strings.Contains(out.String(), "no clients to lose") != want {
 			t.Errorf("with %v of the clients moving:\n%s", moved, &out)
 		}
