@@ -87,7 +87,7 @@ func TestLongHoldDoesNotShrinkTheRecovery(t *testing.T) {
 
 func TestNoteText(t *testing.T) {
 	for stored, want := range map[string]string{
-		"out: every vantage now treats its probes of endpoint/web/a as timed out":        "out: the health checks of server web/a now time out",
+		"out: every vantage now treats its probes of endpoint/web/a as timed out":        "out: the health checks of server web/a now count as timed out",
 		"out: endpoint/web/a, region/us left the answers":                                "out: server web/a, region/us left the answers",
 		"out: down, as if measured: region/us":                                           "out: down (simulated outage): region/us",
 		"the TTL window closes in 6s, when the old answers in resolvers' caches expire":  "cached answers expire in 6s",

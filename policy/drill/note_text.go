@@ -14,7 +14,7 @@ var plainNotes = []struct {
 	stored *regexp.Regexp
 	shown  string
 }{
-	{regexp.MustCompile(`^(\S+: )every vantage now treats its probes of (.+) as timed out$`), "${1}the health checks of $2 now time out"},
+	{regexp.MustCompile(`^(\S+: )every vantage now treats its probes of (.+) as timed out$`), "${1}the health checks of $2 now count as timed out"},
 	{regexp.MustCompile(`^(\S+: )the vantages voted (.+) down after (\S+)$`), "${1}the nodes found $2 down after $3"},
 	{regexp.MustCompile(`^(\S+: )(?:simulating an outage of|down, as if measured:) (.+)$`), "${1}down (simulated outage): $2"},
 	{regexp.MustCompile(`^(\S+: )(\S+(?:, \S+)*) left the answers$`), "$1$2 left the answers"},

@@ -73,7 +73,7 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 		h.Probed = v.Probed(pool, e)
 	}
 	if c := v.State.Controls.Ref(effect.Down); c != nil && wording.IsSimulated(c) {
-		h.Why = "simulated outage of drill " + c.Drill + "; its probes find it " + h.Probed
+		h.Why = "simulated outage of drill " + c.Drill + "; its real probes find it " + h.Probed
 	}
 	if effect.Drained != "" {
 		h.Effective = "drained"
