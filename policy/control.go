@@ -119,6 +119,11 @@ type DeletedServer struct {
 // GivesWay reports whether the control lets its working endpoints serve clients for whom nothing else works.
 func (c *Control) GivesWay() bool { return c.GiveWay || c.AwaitsDestination }
 
+// IsSimulated reports whether the control is a simulated outage.
+func (c *Control) IsSimulated() bool {
+	return c.Outage != nil || (c.Action == ForceDown && c.Drill != "")
+}
+
 // CreationIndex returns the log index of the change that created the control, or 0 if its ID does not tell.
 func (c *Control) CreationIndex() uint64 {
 	id, _, _ := strings.Cut(strings.TrimPrefix(c.ID, "c"), "-") // c17-2 is the second control created at index 17

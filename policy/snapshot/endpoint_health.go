@@ -6,7 +6,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/internal/grade"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // HealthView describes endpoints' health to operators, as it is at one moment.
@@ -72,7 +71,7 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 	if h.Controls != nil {
 		h.Probed = v.Probed(pool, e)
 	}
-	if c := v.State.Controls.Ref(effect.Down); c != nil && wording.IsSimulated(c) {
+	if c := v.State.Controls.Ref(effect.Down); c != nil && c.IsSimulated() {
 		h.Why = "simulated outage of drill " + c.Drill + "; its real probes find it " + h.Probed
 	}
 	if effect.Drained != "" {

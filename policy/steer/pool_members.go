@@ -14,7 +14,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/internal/caches"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // Member is an endpoint with its verdicts and controls applied. There may be very many, so the small fields are grouped
@@ -389,7 +388,7 @@ func (m *Member) applyControls(r *Remarks, s *policy.State, f policy.ControlEffe
 		m.flaky = false
 		m.Fallback = NoFallback
 		r.Why = "forced down by control " + f.Down + ", measured " + m.Measured.String()
-		if c := s.Controls.Ref(f.Down); c != nil && wording.IsSimulated(c) {
+		if c := s.Controls.Ref(f.Down); c != nil && c.IsSimulated() {
 			r.Why = "simulated outage of drill " + c.Drill
 		}
 	}

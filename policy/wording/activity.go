@@ -50,11 +50,6 @@ func Control(s *policy.State, c policy.Control) string {
 	return Actor(s, c.Actor) + " " + did + ": " + c.Reason
 }
 
-// IsSimulated reports whether a control is a simulated outage.
-func IsSimulated(c *policy.Control) bool {
-	return c.Outage != nil || (c.Action == policy.ForceDown && c.Drill != "")
-}
-
 // ControlName names a control by what it does: "drain of server 192.0.2.1".
 func ControlName(s *policy.State, c *policy.Control) string {
 	return fmt.Sprintf("%s of %s", c.Action, ServersOf(s).Target(c.Target))

@@ -9,7 +9,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -139,7 +138,7 @@ func (l *Labeler) Add(g *Group, h *policy.EndpointHealth) {
 	for _, id := range h.Controls {
 		switch c := l.view.State.Controls.Ref(id); {
 		case c == nil:
-		case wording.IsSimulated(c):
+		case c.IsSimulated():
 			g.simulated++
 		case c.Action == policy.ForceUp && dead:
 			g.forcedUp++
@@ -204,9 +203,9 @@ func (l *Labeler) Control(c *policy.Control, covered iter.Seq2[*policy.Pool, *po
 	switch {
 	case n.all == 0:
 		return nil
-	case wording.IsSimulated(c) && n.down > 0:
+	case c.IsSimulated() && n.down > 0:
 		return &api.StateLabel{Text: trouble + ", and in a simulated outage", Tone: toneDown}
-	case wording.IsSimulated(c):
+	case c.IsSimulated():
 		return &api.StateLabel{Text: "down (simulated outage)", Tone: toneDown}
 	case c.Action != policy.ForceUp && c.Action != policy.ForceDown && c.KeptPercent() == 0:
 		return n.drainedLabel(l.drainWords(c.ID))

@@ -104,7 +104,7 @@ func controlSummary(l *Labeler, c *policy.Control) string {
 		return fmt.Sprintf("%s had a %s planned, which was refused", subject, c.Action)
 	case !c.Active():
 		return fmt.Sprintf("%s has a %s planned", subject, c.Action)
-	case wording.IsSimulated(c):
+	case c.IsSimulated():
 		return subject + " has a simulated outage"
 	case label != nil && (c.Action == policy.ForceUp || c.Action == policy.ForceDown || c.KeptPercent() > 0):
 		return subject + " is " + label.Text
