@@ -182,7 +182,7 @@ func (e Entry) decode(only map[string]bool) (Change, error) {
 		if u, ok := c.Body.(binaryBody); ok {
 			err = u.UnmarshalBinary(e.body)
 		} else {
-			err = unmarshalBody(e.body, c.Body)
+			err = withLegacyPath(unmarshalBody(e.body, c.Body), c.Body)
 		}
 
 		if err != nil {
