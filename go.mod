@@ -1,6 +1,6 @@
 module github.com/meridian-gtm/meridian
 
-go 1.26.0
+go 1.27.0
 
 ignore ./web/ui/node_modules
 

@@ -2,7 +2,7 @@
 # docker build -f deploy/container/Dockerfile -t meridian .
 # docker run --rm -e MERIDIAN_TOKEN -v meridian:/var/lib/meridian -v ./node.yaml:/etc/meridian/node.yaml:ro \
 #   -p 53:53/udp -p 53:53/tcp -p 127.0.0.1:8080:8080 -p 7300:7300 meridian
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

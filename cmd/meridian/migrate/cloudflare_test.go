@@ -44,7 +44,7 @@ func TestCloudflareReports(t *testing.T) {
 		{`"X-App-ID": ["shop"]`, `"Authorization": ["hunter2"]`, "not translated: monitor m-web: the header Authorization"},
 		{`"proximity"`, `"magic"`, `not translated: near.shop.example: unknown steering_policy "magic"`},
 		{`"success": true, "errors": []`, `"success": false, "errors": [{"message": "Authentication error"}]`, "balancers.json:1: this is an error from Cloudflare's API (Authentication error)"},
-		{`"ttl": 20`, `"ttl": "20"`, "balancers.json:3: in the entry that starts here: TTL cannot be a JSON string"},
+		{`"ttl": 20`, `"ttl": "20"`, "balancers.json:3: in the entry that starts here: ttl cannot be a JSON string"},
 		{`"ttl": 20`, `"ttl" 20`, "balancers.json:4: invalid JSON"},
 	} {
 		r, err := importCloudflare(t, c.old, c.new)

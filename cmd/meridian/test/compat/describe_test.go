@@ -195,6 +195,9 @@ func (d describer) format(typ types.Type) string {
 		} else if !ok {
 			name, _, _ = strings.Cut(t.String(), "[")
 		}
+		if name == "encoding/json/jsontext.Value" {
+			name = "encoding/json.RawMessage" // its alias since Go 1.27
+		}
 
 		for arg := range t.TypeArgs().Types() {
 			parts = append(parts, d.format(arg))
