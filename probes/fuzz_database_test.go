@@ -186,8 +186,8 @@ func FuzzPostgres(f *testing.F) {
 	replica := postgresReply([]string{"t", "off"}, []string{"90", "1", "streaming"}, []string{"3", "7"}) + postgresReply([]string{""}, []string{"0", "1", "streaming"})
 	fuzzReplayers(f, postgresReplayers,
 		replaySeed{0, postgresLogin + replica, true},
-		replaySeed{0, postgresMessages(&pgproto3.NegotiateProtocolVersion{UnrecognizedOptions: []string{"x"}}, &pgproto3.AuthenticationMD5Password{},
-			&pgproto3.NoticeResponse{Message: "m"}) + postgresLogin + postgresReply([]string{"f", "off"}), true},
+		replaySeed{0, postgresMessages(&pgproto3.NegotiateProtocolVersion{NewestMinorProtocol: pgproto3.ProtocolVersion30, UnrecognizedOptions: []string{"x"}},
+			&pgproto3.AuthenticationMD5Password{}, &pgproto3.NoticeResponse{Message: "m"}) + postgresLogin + postgresReply([]string{"f", "off"}), true},
 		replaySeed{0, postgresLogin + postgresMessages(&pgproto3.NotificationResponse{Channel: "c"}, &pgproto3.CopyOutResponse{ColumnFormatCodes: []uint16{0}},
 			&pgproto3.FunctionCallResponse{Result: []byte("r")}, &pgproto3.ErrorResponse{Severity: "FATAL", Code: "57P01"}), false},
 		replaySeed{0, postgresChallenge(2), false},

@@ -59,7 +59,7 @@ func TestSiteShowsAllHelp(t *testing.T) {
 		texts := []string{c.Long, c.Example}
 		for line := range strings.Lines(c.LocalFlags().FlagUsages()) {
 			name, usage, _ := strings.Cut(flagName.ReplaceAllString(line, ""), "  ")
-			texts = append(texts, name, usage)
+			texts = append(texts, strings.TrimSuffix(name, "[=true|false]"), usage)
 		}
 
 		for _, text := range texts {

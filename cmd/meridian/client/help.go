@@ -85,6 +85,8 @@ func shortenHelp(root *cobra.Command) {
 
 	root.SetUsageFunc(func(c *cobra.Command) error { // shown after an unknown help topic
 		if c != root || *all {
+			shortenSwitches(c.LocalFlags())
+			shortenSwitches(c.InheritedFlags())
 			return fullUsage(c)
 		}
 		printFirstHelp(c.OutOrStderr(), root)

@@ -152,7 +152,7 @@ func writeHelp(b *bytes.Buffer, level string, c *cobra.Command) {
 		writeProse(b, c.Long)
 	}
 
-	flags := c.LocalFlags().FlagUsages()
+	flags := strings.ReplaceAll(c.LocalFlags().FlagUsages(), "[=true|false]", "") // as in --help
 	if c.Runnable() && (!c.HasSubCommands() || flags != "") {
 		fmt.Fprintf(b, "**Usage**\n\n```\n%s\n```\n\n", c.UseLine())
 	}

@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/text"
-	"github.com/yuin/goldmark/util"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/renderer/html"
+	"github.com/yuin/goldmark/v2/text"
 )
 
 // page is a rendered Markdown file.
@@ -61,10 +61,7 @@ func (g group) Has(name string) bool {
 
 // parsePage renders a page, and leaves out any raw HTML.
 func parsePage(name string, source []byte, urls urlScheme) (*page, error) {
-	// The Content-Security-Policy forbids style attributes, which are the default way to align cells.
-	tables := extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
-	markdown := goldmark.New(goldmark.WithExtensions(tables, extension.Strikethrough))
-	doc := markdown.Parser().Parse(text.NewReader(source))
+	doc := parser.New(parser.WithExtensions(extension.TableParser, extension.StrikethroughParser)).Parse(source)
 
 	p := &page{Name: name, Title: name, Sections: anchorSections(doc, source)}
 	if len(p.Sections) > 0 {
@@ -80,17 +77,21 @@ func parsePage(name string, source []byte, urls urlScheme) (*page, error) {
 	walk(doc, func(n ast.Node) {
 		switch n := n.(type) {
 		case *ast.Link:
-			if target, fragment, ok := resolve(name, string(n.Destination)); ok {
+			if target, fragment, ok := resolve(name, n.Destination.Value(source)); ok {
 				p.links = append(p.links, pageLink{target + fragment, plainText(n, source)})
 			}
-			n.Destination = []byte(urls.link(name, string(n.Destination)))
+			n.Destination = text.NewSingleLineValue(urls.link(name, n.Destination.Value(source)), text.IdentityDecoder)
 		case *ast.Image:
-			n.Destination = []byte(urls.link(name, string(n.Destination)))
+			n.Destination = text.NewSingleLineValue(urls.link(name, n.Destination.Value(source)), text.IdentityDecoder)
 		}
 	})
 
+	// The Content-Security-Policy forbids style attributes, which are the default way to align cells.
+	tables := extension.NewTableHTMLRenderer(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
+	renderer := html.New(html.WithExtensions(tables, extension.StrikethroughHTMLRenderer))
+
 	var body bytes.Buffer
-	err := markdown.Renderer().Render(&body, source, doc)
+	err := renderer.Render(&body, source, doc)
 	p.Body = template.HTML(body.String())
 	return p, err
 }
@@ -123,7 +124,7 @@ func anchorSections(doc ast.Node, source []byte) (list []section) {
 		}
 		uses[anchor]++
 
-		heading.SetAttributeString("id", []byte(id))
+		setAttribute(heading, "id", id)
 		list = append(list, section{Level: heading.Level, ID: id, Heading: words})
 	}
 	return list
@@ -142,7 +143,7 @@ func sidebarGroups(doc ast.Node, source []byte) (groups []group) {
 			return
 		}
 
-		target, fragment, _ := resolve(indexPage, string(link.Destination))
+		target, fragment, _ := resolve(indexPage, link.Destination.Value(source))
 		if name, inside := strings.CutPrefix(target, "docs/"); inside {
 			last := &groups[len(groups)-1]
 			last.Links = append(last.Links, sidebarLink{plainText(n, source), name, fragment})
@@ -155,27 +156,30 @@ func sidebarGroups(doc ast.Node, source []byte) (groups []group) {
 func plainText(root ast.Node, source []byte) string {
 	var b strings.Builder
 	walk(root, func(n ast.Node) {
-		if n.Type() == ast.TypeBlock {
+		if _, ok := n.(ast.BlockNode); ok {
 			b.WriteByte(' ')
 		}
 
 		switch n := n.(type) {
 		case *ast.Text:
-			if n.IsRaw() {
-				b.Write(n.Value(source))
-			} else {
-				b.Write(util.UnescapePunctuations(n.Value(source)))
-			}
+			b.WriteString(n.Value.Value(source))
 			if n.SoftLineBreak() || n.HardLineBreak() {
 				b.WriteByte(' ')
 			}
+		case *ast.CodeSpan:
+			b.WriteString(n.Value.Value(source))
 		case *ast.AutoLink:
-			b.Write(n.Label(source))
-		case *ast.FencedCodeBlock, *ast.CodeBlock:
-			b.Write(n.Lines().Value(source))
+			b.WriteString(n.Label.Value(source))
+		case *ast.CodeBlock:
+			b.Write(n.Value.Bytes(source))
 		}
 	})
 	return strings.Join(strings.Fields(b.String()), " ")
+}
+
+// setAttribute gives a node's HTML element an attribute.
+func setAttribute(n ast.Node, name, value string) {
+	n.SetAttribute(name, text.NewMultiLineValue(value, text.IdentityDecoder))
 }
 
 // walk calls visit for root and its descendants, in the order of the text.

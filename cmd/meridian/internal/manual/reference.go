@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/yuin/goldmark/ast"
-	table "github.com/yuin/goldmark/extension/ast"
+	"github.com/yuin/goldmark/v2/ast"
+	table "github.com/yuin/goldmark/v2/extension/ast"
 )
 
 // generatedPages are made from the code. With the help, they are the reference in which readers look up exact names.
@@ -43,11 +43,13 @@ func markDefinitions(doc ast.Node, source []byte, sections []section) {
 				sections[at].define(item, source)
 			}
 		case at >= 0 && n.Kind() == table.KindTable:
-			n.SetAttributeString("class", []byte("reference"))
-			for row := n.FirstChild().NextSibling(); row != nil; row = row.NextSibling() {
-				labelCells(row, n.FirstChild(), source)
-				sections[at].define(row, source)
-			}
+			setAttribute(n, "class", "reference")
+			walk(n, func(row ast.Node) {
+				if row.Kind() == table.KindTableRow {
+					labelCells(row, n.FirstChild(), source)
+					sections[at].define(row, source)
+				}
+			})
 		}
 	}
 }
@@ -56,7 +58,7 @@ func markDefinitions(doc ast.Node, source []byte, sections []section) {
 func labelCells(row, header ast.Node, source []byte) {
 	title := header.FirstChild()
 	for cell := row.FirstChild(); cell != nil && title != nil; cell, title = cell.NextSibling(), title.NextSibling() {
-		cell.SetAttributeString("data-label", []byte(plainText(title, source)))
+		setAttribute(cell, "data-label", plainText(title, source))
 	}
 }
 
@@ -94,7 +96,7 @@ func (s *section) define(entry ast.Node, source []byte) {
 	// The anchor of a heading has no dot, so this is none of them.
 	id := s.ID + "." + strings.Trim(strings.ReplaceAll(names[0], "[]", ""), "-")
 	if !slices.ContainsFunc(s.definitions, func(d definition) bool { return d.ID == id }) {
-		entry.SetAttributeString("id", []byte(id))
+		setAttribute(entry, "id", id)
 		s.definitions = append(s.definitions, definition{names, id, plainText(entry, source)})
 	}
 }
