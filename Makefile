@@ -21,7 +21,7 @@ export CGO_ENABLED = 0
 LAZY_GC = -toolexec 'env GOGC=off GOMEMLIMIT=1GiB'
 
 # Node.js is needed only to change or check the UI. The binary embeds the committed web/ui/dist.zip.
-NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
+NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
 .PHONY: build run ui docs site packages reproducible geo clean help
 .PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-black-box compile-race
@@ -65,7 +65,7 @@ reproducible: bin/tools/nfpm ## build the last commit's packages twice, once wit
 # These tools stay out of go.mod because of their many dependencies. Unoptimized, they compile faster.
 TOOLS = helm nfpm pebble
 TOOL_helm = helm.sh/helm/v3/cmd/helm@v3.22.2
-TOOL_nfpm = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.47.0
+TOOL_nfpm = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2
 TOOL_pebble = github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3
 $(TOOLS:%=bin/tools/%):
 	GOBIN="$(CURDIR)/bin/tools" $(GO) install -gcflags 'all=-N -l -dwarf=false' -gcflags std=-dwarf=false -ldflags '-s -w' $(TOOL_$(@F))
@@ -143,7 +143,7 @@ check-go: ## only the checks of the Go code
 	$(GO) mod tidy -diff
 
 check-ui: $(if $(NPM),web/ui/node_modules/.installed) ## only the checks of the UI (needs npm)
-	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'Skipped: the checks and unit tests of the UI, because Node.js 20 or npm is not installed.')
+	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'Skipped: the checks and unit tests of the UI, because Node.js 26 or npm is not installed.')
 
 # The gate runs these with the race detector, and the long tier every package that starts goroutines.
 RACED = $(call tested,./raftstore/... ./dnsserver/... ./probes/... ./cmd/meridian/node/...)
@@ -241,7 +241,7 @@ rekey-test: ## rekey real nodes under queries, with the leader killed in each st
 
 # stories returns the command that runs the UI's stories with the given flags, or says what they lack.
 stories = @if [ -n "$(NPM)" ] && command -v $${CHROMIUM:-chromium} >/dev/null; then cd web/ui && node stories/run.mjs $1; \
-	else echo 'Skipped: the stories of the UI, because Node.js 20 or chromium is not installed.'; fi
+	else echo 'Skipped: the stories of the UI, because Node.js 26 or chromium is not installed.'; fi
 
 ui-stories: build $(if $(NPM),web/ui/node_modules/.installed) ## the gate's stories of the UI, with a real browser against a real demo (needs npm and chromium)
 	$(call stories,--short)

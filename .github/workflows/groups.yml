@@ -58,7 +58,7 @@ jobs:
           key: go-${{ matrix.group }}-${{ steps.week.outputs.week }}-${{ hashFiles('go.sum', 'deploy/go-version', 'deploy/goflags') }}
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: 22
+          node-version: 26
       - name: Install micromamba, with which .ci/run installs what Debian lacks
         uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
         with:
