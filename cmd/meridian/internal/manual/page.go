@@ -61,7 +61,7 @@ func (g group) Has(name string) bool {
 
 // parsePage renders a page, and leaves out any raw HTML.
 func parsePage(name string, source []byte, urls urlScheme) (*page, error) {
-	doc := parser.New(parser.WithExtensions(extension.TableParser, extension.StrikethroughParser)).Parse(source)
+	doc := parser.New(parser.WithExtensions(extension.NewTableParser(), extension.NewStrikethroughParser())).Parse(source)
 
 	p := &page{Name: name, Title: name, Sections: anchorSections(doc, source)}
 	if len(p.Sections) > 0 {
@@ -88,7 +88,7 @@ func parsePage(name string, source []byte, urls urlScheme) (*page, error) {
 
 	// The Content-Security-Policy forbids style attributes, which are the default way to align cells.
 	tables := extension.NewTableHTMLRenderer(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
-	renderer := html.New(html.WithExtensions(tables, extension.StrikethroughHTMLRenderer))
+	renderer := html.New(html.WithExtensions(tables, extension.NewStrikethroughHTMLRenderer()))
 
 	var body bytes.Buffer
 	err := renderer.Render(&body, source, doc)
