@@ -51,10 +51,11 @@ export default {
       await s.sees(page.getByRole('list', { name: 'Phases' }))
       const timer = page.getByRole('timer', { name: 'Time left' })
       await s.sees(timer)
-      const first = Number.parseFloat(await timer.innerText())
+      const seconds = (clock) => clock.split(':').reduce((sum, part) => 60 * sum + Number(part), 0)
+      const first = seconds(await timer.innerText())
       await s.until('its clock goes down, or the phase is over', async () => {
         const [left] = await timer.allInnerTexts()
-        if (left !== undefined && !(Number.parseFloat(left) < first)) throw new Error(`${first}, then ${left}`)
+        if (left !== undefined && !(seconds(left) < first)) throw new Error(`${first}, then ${left}`)
       })
       await s.look(page, 'a run')
       await s.sees(page.getByText('Drill complete'), 120_000)
