@@ -65,7 +65,7 @@ reproducible: bin/tools/nfpm ## build the last commit's packages twice, once wit
 # These tools stay out of go.mod because of their many dependencies. Unoptimized, they compile faster.
 TOOLS = helm nfpm pebble
 TOOL_helm = helm.sh/helm/v3/cmd/helm@v3.22.2
-TOOL_nfpm = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2
+TOOL_nfpm = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1
 TOOL_pebble = github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3
 $(TOOLS:%=bin/tools/%):
 	GOBIN="$(CURDIR)/bin/tools" $(GO) install -gcflags 'all=-N -l -dwarf=false' -gcflags std=-dwarf=false -ldflags '-s -w' $(TOOL_$(@F))
