@@ -11,7 +11,10 @@ import (
 
 // withLegacyPath gives a type error from decoding into body the path that it had up to Go 1.26, because feature levels
 // below 12 hash its text. That path begins with the innermost struct, names embedded structs, and has no indexes or map
-// keys: "Pool.config.pools.name", and not "PutConfig.config.pools.0.name". Other errors stay as they are.
+// keys: "Pool.config.pools.name", and not "PutConfig.config.pools.0.name". Invalid base64 has no path at all.
+//
+// Syntax errors, and errors from inside an UnmarshalJSON method, keep Go's present wording. No node writes a body that
+// causes one.
 func withLegacyPath(err error, body Body) error {
 	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok {
@@ -19,7 +22,7 @@ func withLegacyPath(err error, body Body) error {
 	}
 
 	if corrupt, ok := errors.AsType[base64.CorruptInputError](err); ok {
-		return corrupt // this had no path
+		return corrupt
 	}
 
 	legacy := json.UnmarshalTypeError{Value: wrong.Value, Type: wrong.Type, Offset: wrong.Offset}

@@ -2,11 +2,11 @@ package client
 
 import "github.com/spf13/pflag"
 
-// A plainSwitch is a Boolean flag's value without its IsBoolFlag method, which makes pflag print "[=true|false]" after
-// the flag's name.
+// A plainSwitch hides the IsBoolFlag method of a flag's value. pflag prints "[=true|false]" after the name of each flag
+// that has that method.
 type plainSwitch struct{ pflag.Value }
 
-// shortenSwitches makes the help show each Boolean flag by its name alone. They are parsed as before.
+// shortenSwitches makes the help show each Boolean flag by its name alone. It does not affect parsing.
 func shortenSwitches(flags *pflag.FlagSet) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		if f.Value.Type() == "bool" {
