@@ -416,9 +416,9 @@ func TestSetChecks(t *testing.T) {
 		w := newTestProber(t, Config{Rand: fixedRand(0.5)})
 		c := makeChecks(4)
 		w.SetChecks([]policy.Check{c[2], c[0], c[1], c[1]}) // unsorted, with a duplicate
+		w.slow[c[3].ID] = 10 * time.Millisecond // a new address is probed at once, so its result must come later
 		stop := w.start()
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 
 		if got := statuses(w.Report()); got != "uuu" {
 			t.Fatalf("before: %s", got)
@@ -429,6 +429,7 @@ func TestSetChecks(t *testing.T) {
 		c[1].Revision, c[1].Key = 99, 99
 		w.set(w.down, true, c[0].ID)
 		w.SetChecks([]policy.Check{c[0], c[1], c[3]})
+		synctest.Wait()
 
 		r := w.Report()
 		if got := statuses(r); got != "u??" || r.Opinions[1].Key != c[1].Key || r.Opinions[2].Key != c[3].Key {
