@@ -39,6 +39,19 @@ services: [{name: www.example.com, steer: {pool: web-us-east}}]`)
 	}
 }
 
+func TestStatusSaysWhyDrainedServersAreDown(t *testing.T) {
+	r := newStatusRig(t)
+	r.drain(`{"target":"region/us-east","action":"drain","reason":"new switches"}`).wantStatus(201)
+	if got, want := r.status().Problems[0].Cause, "new switches; set by "; !strings.HasPrefix(got, want) {
+		t.Errorf("while the servers work, the cause is %q, want it to begin with %q", got, want)
+	}
+
+	r.fail("web-us-east/b")
+	if got, want := r.status().Problems[0].Cause, "connection refused; new switches; set by "; !strings.HasPrefix(got, want) {
+		t.Errorf("after a failure, the cause is %q, want it to begin with %q", got, want)
+	}
+}
+
 func TestDrainNotesADepletedDestination(t *testing.T) {
 	r := newStatusRig(t)
 	r.merge(`

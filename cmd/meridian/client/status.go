@@ -110,7 +110,8 @@ func printStatus(w io.Writer, report api.StatusReport, base string, all bool) {
 		shown = min(shown, maxStatusWork)
 	}
 	for i, v := range work[:shown] {
-		if slices.ContainsFunc(problems, func(p api.StatusProblem) bool { return p.Control == v.Id && p.Cause == v.Detail }) {
+		repeats := func(p api.StatusProblem) bool { return p.Control == v.Id && strings.HasSuffix(p.Cause, v.Detail) }
+		if slices.ContainsFunc(problems, repeats) {
 			work[i].Detail = "see below"
 		}
 	}

@@ -116,6 +116,22 @@ func TestStatusFitsOneScreen(t *testing.T) {
 	}
 }
 
+func TestStatusGivesTheReasonOfADrainOnce(t *testing.T) {
+	const reason = "new switches"
+	for _, cause := range []string{reason, "connection refused; " + reason} {
+		report := api.StatusReport{
+			Problems: []api.StatusProblem{{Control: "c1", Cause: cause}},
+			Work:     []api.StatusWork{{Id: "c1", Detail: reason}},
+		}
+
+		var b bytes.Buffer
+		printStatus(&b, report, "http://ns1", false)
+		if strings.Count(b.String(), reason) != 1 || !strings.Contains(b.String(), cause) {
+			t.Errorf("got\n%s\nwant the cause %q, and the reason only there", &b, cause)
+		}
+	}
+}
+
 func TestUnreliablePoolIsNamedOnce(t *testing.T) {
 	var items []json.RawMessage
 	for rate := 40; rate < 43; rate++ {

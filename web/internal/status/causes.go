@@ -80,6 +80,8 @@ func (p *problem) addCause(cause monitor.Cause, text string, wrongName bool) {
 	case text == "":
 	case p.Kind == string(assess.Unreliable):
 		p.Cause += ": " + text
+	case p.Kind == string(assess.Controlled):
+		p.Cause = text + "; " + p.Cause
 	default:
 		p.Cause = text
 	}

@@ -185,6 +185,10 @@ func (v *survey) describeControl(f *finding, p *problem) {
 	deadAddresses := snapshot.DeadAddresses(v.addressesOf(byStatus[policy.Up]))
 	covered := v.snap.State.CoveredEndpoints(c.Selection())
 
+	if down > 0 && !c.IsSimulated() {
+		p.sample = slices.Min(byStatus[policy.Down])
+	}
+
 	switch {
 	case c.Action == policy.ForceUp:
 		p.Next = "Its probes fail. To follow them again"
