@@ -13,6 +13,7 @@ export default {
     const page = await s.login()
     const panel = (name) => page.locator('section').filter({ has: page.getByRole('heading', { name, exact: true }) })
     const bar = /^[\d,.]+ now, [\d,.]+ predicted, capacity 1,300$/
+    const datedShares = /Client percentages are estimated from .+, as of /
     const drainUS = page.getByRole('table', { name: 'Regions' }).getByRole('button', { name: 'Drain us-east' })
 
     await s.step('the capacity page has a bar for each survivor, and the same share as the CLI', async () => {
@@ -21,6 +22,7 @@ export default {
       await s.sees(loss.getByText(bar), 90_000)
       await s.sees(loss.getByText('The same holds for provider/aws'))
       await s.gone(panel('If provider/aws is lost'))
+      await s.sees(page.getByText(datedShares), 60_000)
       await s.sees(page.getByText('If any one region or provider fails, the other regions can take the traffic.'))
       await s.until(
         'the shares agree',
@@ -50,6 +52,8 @@ export default {
         reason: 'CHG-3',
         async fill(box) {
           await s.sees(box.getByText(bar))
+          await box.locator('.drainmoves summary').first().click()
+          await s.sees(box.getByText(datedShares))
           await box.getByText(bar).scrollIntoViewIfNeeded()
           await s.look(page, 'drain dialog')
         },

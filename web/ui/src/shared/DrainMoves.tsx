@@ -8,10 +8,10 @@ import { get } from '../api/queries'
 import { groupBy } from '../api/standing'
 import { MovesTable } from './Effect'
 import { ErrorBox } from './ErrorBox'
+import { Estimated } from './Estimated'
 import { WithServers } from './Named'
 import { count } from './number'
 import { percent } from './shares'
-import { weightedBy } from './sources'
 import { insideOnly } from './steering'
 import { servicesAt } from './targets'
 
@@ -87,7 +87,7 @@ function Line({ service, assume, inside }: { service: string; assume: string[]; 
       </summary>
       <MovesTable effect={effect} rows={6} down={down} />
       <Text size="xs" c="dimmed">
-        Client percentages are {weightedBy(effect.source ? [effect.source] : [])}.
+        Client percentages are <Estimated sources={effect.source ? [effect.source] : []} at={answers.dataUpdatedAt} />.
       </Text>
     </details>
   )

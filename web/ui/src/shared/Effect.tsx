@@ -2,9 +2,9 @@ import { Stack, Table, Text } from '@mantine/core'
 
 import type { Schemas } from '../api/client'
 import { useServers } from '../api/servers'
+import { Estimated } from './Estimated'
 import { count, some } from './number'
 import { percent } from './Share'
-import { weightedBy } from './sources'
 
 const listed = 100 // services, at most, of which a node tells whose answers change
 
@@ -21,7 +21,7 @@ export function countryName(code: string): string {
 }
 
 /** Whose answers change, and to what: the share of all clients, then the largest moves. */
-export function EffectTable({ effect, rows = 6, folded }: { effect: Schemas['Effect']; rows?: number; folded?: boolean }) {
+export function EffectTable({ effect, at, rows = 6, folded }: { effect: Schemas['Effect']; at: number; rows?: number; folded?: boolean }) {
   const atFirst = effect.atFirst && ` That is once the new servers are up. Until their first probes, ${effect.atFirst.moved === 0 ? 'no clients move' : `${percent(effect.atFirst.moved)} of all clients get a different answer`}.`
   const types = effect.type !== 'A' && ` (${[effect.type, ...(effect.alsoTypes ?? [])].join(', ')})`
   if (effect.moved === 0) return <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: no clients move.{atFirst}</Text>
@@ -30,7 +30,7 @@ export function EffectTable({ effect, rows = 6, folded }: { effect: Schemas['Eff
       <details className="drainmoves">
         <summary><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}{types}: <b>{percent(effect.moved)}</b> of all clients get a different answer.</summary>
         <MovesTable effect={effect} rows={rows} />
-        <Text size="xs" c="dimmed">{atFirst} Client percentages are {weightedBy(effect.source ? [effect.source] : [])}.</Text>
+        <Text size="xs" c="dimmed">{atFirst} Client percentages are <Estimated sources={effect.source ? [effect.source] : []} at={at} />.</Text>
       </details>
     )
   }
@@ -38,7 +38,7 @@ export function EffectTable({ effect, rows = 6, folded }: { effect: Schemas['Eff
   const alike = first && effect.moved > 0.9999 && effect.moves.every((m) => m.from === first.from && m.to === first.to)
   return (
     <Stack gap={4}>
-      <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}{types}: <b>{percent(effect.moved)}</b> of all clients get a different answer.{atFirst} <Text span size="xs" c="dimmed">Client percentages are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
+      <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}{types}: <b>{percent(effect.moved)}</b> of all clients get a different answer.{atFirst} <Text span size="xs" c="dimmed">Client percentages are <Estimated sources={effect.source ? [effect.source] : []} at={at} />.</Text></Text>
       {alike
         ? <Text size="sm">{effect.more ? 'The largest groups' : 'They'} move from <b className="mono">{destination(effect, first.from)}</b> to <b className="mono">{destination(effect, first.to)}</b>.</Text>
         : <MovesTable effect={effect} rows={rows} />}
@@ -91,7 +91,7 @@ const unknowns: Record<string, string> = { checks: 'the results of the changed h
 export const byRank = (list: readonly Schemas['Effect'][] = []) => list.toSorted((a, b) => (a.rank ?? 0) - (b.rank ?? 0))
 
 /** Whose answers a change gives to others, the most important first; where there are none, what it takes that there are. Records of zones are answered to everybody alike. */
-export function Effects({ of, edits, most = 3, rows = 4, folded }: { of: Previewed; edits: readonly Schemas['Edit'][]; most?: number; rows?: number; folded?: boolean }) {
+export function Effects({ of, at, edits, most = 3, rows = 4, folded }: { of: Previewed; at: number; edits: readonly Schemas['Edit'][]; most?: number; rows?: number; folded?: boolean }) {
   const { records = 0, ttls = 0, rechecked = 0, dependsOn = ['checks'] } = of
   const list = byRank(of.effects)
   const rest = (of.others ?? []).filter((text) => !of.warnings?.includes(text)).map((text) => `${text[0]!.toUpperCase()}${text.slice(1)}.`).join(' ')
@@ -101,7 +101,7 @@ export function Effects({ of, edits, most = 3, rows = 4, folded }: { of: Preview
   if (list.length) {
     return (
       <>
-        {list.slice(0, most).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={rows} folded={folded} />)}
+        {list.slice(0, most).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} at={at} rows={rows} folded={folded} />)}
         {list.length > most && <Text size="xs" c="dimmed">and {list.length >= listed && 'at least '}{count(list.length - most)} more services</Text>}
         {(others || retimed || unsure || rest) && <Text size="sm">{unsure} {retimed} {others} {rest}</Text>}
       </>

@@ -11,11 +11,11 @@ import { groupBy } from '../../api/standing'
 import { DrainOrLift } from '../../shared/Drain'
 import { Unmonitored } from '../../shared/Effect'
 import { EmptyState } from '../../shared/EmptyState'
+import { Estimated } from '../../shared/Estimated'
 import { LoadBars, ResultBadge, barKey } from '../../shared/LoadBars'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { percent } from '../../shared/Share'
-import { weightedBy } from '../../shared/sources'
 import { StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 import { type Out, headline, regionsOut, results } from './headline'
@@ -82,12 +82,14 @@ const rank = (f: Schemas['Forecast']) => results.indexOf(f.result)
 
 function Report({
   report,
+  readAt,
   regions,
   out,
   lose,
   show,
 }: {
   report: Schemas['CapacityReport']
+  readAt: number
   regions: Schemas['Region'][]
   out: Out[]
   lose?: string
@@ -121,7 +123,7 @@ function Report({
       >
         <Text size="sm" c="dimmed">
           Outages that the other regions could not absorb are listed first. {barKey} Client percentages are{' '}
-          {weightedBy(worst.sources)}.
+          <Estimated sources={worst.sources} at={readAt} />.
         </Text>
       </Panel>
       <div ref={map} className="beside">
@@ -217,6 +219,7 @@ export default function Capacity() {
         {({ body }) => (
           <Report
             report={body}
+            readAt={report.dataUpdatedAt}
             regions={draft ? [] : regions} // a draft may move them to other providers
             out={regionsOut(standings, assume)}
             lose={lose}

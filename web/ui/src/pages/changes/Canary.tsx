@@ -45,7 +45,7 @@ export function CanaryNow({ draft, conditions }: { draft: Draft; conditions: Sch
 }
 
 /** Puts a draft in use at some nodes before all others. */
-export function StartCanary({ draft, etag, fits, problem, effects }: { draft: Draft; etag: string; fits: boolean; problem?: string; effects: Schemas['Effect'][] }) {
+export function StartCanary({ draft, etag, fits, problem, effects, at }: { draft: Draft; etag: string; fits: boolean; problem?: string; effects: Schemas['Effect'][]; at: number }) {
   const members = useCluster().data?.body.members.filter((m) => !m.agent && !m.witness) ?? []
   const signals = useQuery(get('/signals')).data?.body.items ?? []
   const pools = useQuery(get('/pools')).data?.body.items ?? []
@@ -68,7 +68,7 @@ export function StartCanary({ draft, etag, fits, problem, effects }: { draft: Dr
         <Switch label="Do not publish automatically" checked={hold} onChange={(e) => setHold(e.currentTarget.checked)} mb={8} />
       </Group>
       <TagsInput label="Abort when" description="This trial (the canary) stops early if anything that you list here goes down. Enter down:pool/NAME, down:region/NAME, down:provider/NAME or down:endpoint/NAME. To watch a status that your monitoring sends to Meridian, enter signal:NAME." value={when} onChange={setWhen} placeholder={when.length ? '' : 'signal:slo'} limit={80} data={[...signals.map((s) => `signal:${s.name}`), ...pools.map((p) => `down:pool/${p.name}`)]} clearButtonProps={{ 'aria-label': 'Clear' }} />
-      {effects.slice(0, 2).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={3} />)}
+      {effects.slice(0, 2).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} at={at} rows={3} />)}
     </ConfirmAction>
   )
 }

@@ -38,10 +38,10 @@ export default function DraftPage() {
     refetchInterval: (s) => s.state.data?.body.draft.canary?.state === 'running' && Math.max(3000, 10 * took.current),
   })
   if (!q.data) return <Page title={`Draft ${id}`}><Loaded of={q} lines={8}>{() => null}</Loaded></Page>
-  return <Shown got={q.data} />
+  return <Shown got={q.data} at={q.dataUpdatedAt} />
 }
 
-function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
+function Shown({ got, at }: { got: Got<Schemas['DraftShown']>; at: number }) {
   const { draft, fits, problem, changes, more = 0, effects, records = 0, health, conditions, warnings } = got.body
   const open = draft.state === 'open'
   const previewed = fits || changes.length > 0 // a draft that only lacks approval does not "fit", but has a preview
@@ -51,7 +51,7 @@ function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
   return (
     <Page title={draft.title} status={<StatusBadge {...standingOf(draft)} size="md" />} lead={<><span className="mono">{draft.id}</span> by <Actor id={draft.author} name={draft.authorName} />, <Time at={draft.createdAt} /></>}
       actions={<>
-        {open && <><Publish got={got} etag={etag} /><StartCanary draft={draft} etag={etag} fits={fits} problem={problem} effects={effects} /><Review got={got} etag={etag} />
+        {open && <><Publish got={got} at={at} etag={etag} /><StartCanary draft={draft} etag={etag} fits={fits} problem={problem} effects={effects} at={at} /><Review got={got} etag={etag} />
           <Withdraw id={draft.id} title={draft.title} canary={draft.canary?.state === 'running'} /></>}
         <CopyAs curl={{ path: `/drafts/${draft.id}` }} cli={`draft show ${draft.id}`} json={got.body} />
       </>}>
@@ -74,7 +74,7 @@ function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
         <div>
           {open && previewed && <Panel title="Who moves">
             <Stack gap="md">
-              <Effects of={got.body} edits={changes} most={8} rows={5} />
+              <Effects of={got.body} at={at} edits={changes} most={8} rows={5} />
             </Stack>
           </Panel>}
           {open && health && health.length > 0 && <Panel title="Servers that are up" note="now → with this draft"><HealthOf list={health} /></Panel>}
@@ -153,7 +153,7 @@ function Review({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }
   )
 }
 
-function Publish({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }) {
+function Publish({ got, at, etag }: { got: Got<Schemas['DraftShown']>; at: number; etag: string }) {
   const { draft, fits, problem, changes } = got.body
   const [seen, remember] = useSeen(etag)
   const publish = useWrite((reason: string) => write('post', '/drafts/{id}/publish', { params: { path: { id: draft.id } } }, { etag: seen, reason }))
@@ -162,7 +162,7 @@ function Publish({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string 
     <ConfirmAction label="Publish" title={`Publish ${draft.id}, ${draft.title}?`} does={(why) => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/publish`, reason: why }, cli: `draft publish ${draft.id}${because(why)}` })} needs="editor" reason="optional" danger={false} button={{ variant: 'filled' }}
       refused={!fits ? problem ?? 'This draft conflicts with the current configuration.' : rejected ? `${actorText(rejected.actor, rejected.actorName)} rejected the draft.` : undefined} onOpen={remember} run={(r) => publish.mutateAsync(r)}>
       <Text size="sm">This atomically applies <b>{count(changes.length)}</b> change{changes.length === 1 ? '' : 's'} to <b className="mono">{[...new Set(changes.map((c) => c.object))].slice(0, 6).join(', ')}</b>.</Text>
-      <Effects of={got.body} edits={changes} />
+      <Effects of={got.body} at={at} edits={changes} />
     </ConfirmAction>
   )
 }

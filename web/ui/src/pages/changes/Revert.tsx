@@ -52,6 +52,7 @@ function useRevert(action: 'undo' | 'rollback', revision: number, current?: numb
   else if (preview && !preview.changes?.length) refused = 'This would change nothing.'
   return {
     preview,
+    readAt: plan.dataUpdatedAt,
     error: plan.error,
     apply,
     does,
@@ -84,7 +85,7 @@ function Preview({ of }: { of: Revert }) {
   return (
     <>
       <LostProtection plan={of.preview} />
-      <Effects of={of.preview} edits={changes} />
+      <Effects of={of.preview} at={of.readAt} edits={changes} />
       <div style={{ maxHeight: 'min(320px, 30vh)', overflowY: 'auto' }}>
         <Diff edits={changes} more={of.preview.more} />
       </div>

@@ -79,7 +79,11 @@ export function FailoverOutlook({ plan, run, setReady, children }: Props) {
           return (
             <>
               <PlannedSteps steps={left} />
-              {effects.length > 0 ? <Effects of={{ effects }} edits={[]} /> : <Text size="sm">{unchanged}</Text>}
+              {effects.length > 0 ? (
+                <Effects of={{ effects }} at={preview.dataUpdatedAt} edits={[]} />
+              ) : (
+                <Text size="sm">{unchanged}</Text>
+              )}
               <Checks checks={checks.filter((check) => check.result !== 'ok')} />
             </>
           )

@@ -71,7 +71,7 @@ export function Preview({ assume, service, set }: { assume: string[]; service?: 
             {body && <Shares of={body} color={color} />}
           </div>
           <Stack gap="xs">
-            {!body ? <Skeleton height={120} /> : body.difference ? <EffectTable effect={body.difference} rows={10} /> : <Text size="sm"><b className="mono">{shown}</b>: no clients move.</Text>}
+            {!body ? <Skeleton height={120} /> : body.difference ? <EffectTable effect={body.difference} at={answers.dataUpdatedAt} rows={10} /> : <Text size="sm"><b className="mono">{shown}</b>: no clients move.</Text>}
             <Unmonitored endpoints={body?.unmonitored} />
             <Text size="xs" c="dimmed">Assuming <span className="mono">{assume.slice(0, 6).join(', ')}{assume.length > 6 ? ' …' : ''}</span></Text>
           </Stack>

@@ -255,5 +255,9 @@ function Outlook({ editor, effects }: { editor: EditorState; effects: boolean })
   if (missing.length > 0) return note(`Still to fill in: ${missing.join(', ').toLowerCase()}.`)
   if (!editor.dirty) return note('As you edit, this shows what will change and which clients will move.')
   const advice = editor.suggestion.service ?? editor.suggestion.zone ?? editor.readdress.advice
-  return plan.result ? <PlanPreview result={plan.result} effects={effects} advice={advice} /> : <Waiting lines={3} />
+  return plan.result ? (
+    <PlanPreview result={plan.result} readAt={plan.readAt} effects={effects} advice={advice} />
+  ) : (
+    <Waiting lines={3} />
+  )
 }

@@ -51,6 +51,7 @@ function FirstAnswers({ effect, byPlace }: { effect: Schemas['Effect']; byPlace:
 
 interface Props {
   result: Schemas['ConfigResult']
+  readAt: number
   effects: boolean
   folded?: boolean // the tables of moves and the changed fields are behind a click
   advice?: { notes?: string[]; warnings: string[] } // about the objects that the node has suggested
@@ -68,7 +69,7 @@ const alwaysRelevant = [
 ]
 
 /** What saving would do: who moves, what is created, and what changes. */
-export function PlanPreview({ result, effects: showEffects, advice, folded }: Props) {
+export function PlanPreview({ result, readAt, effects: showEffects, advice, folded }: Props) {
   const { changes = [], effects = [] } = result
   const created = changes.filter((e) => e.op === 'add' && !e.field)
   const edits = changes.filter((e) => !created.some((c) => c.object === e.object))
@@ -120,6 +121,7 @@ export function PlanPreview({ result, effects: showEffects, advice, folded }: Pr
       {(changesAnswers || (showEffects && first.length === 0)) && (
         <Effects
           of={{ ...result, effects: moving, warnings }}
+          at={readAt}
           edits={edits.length ? [] : changes}
           rows={6}
           folded={folded}

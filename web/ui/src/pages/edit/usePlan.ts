@@ -8,6 +8,7 @@ import { type Issue, type Part, issuesOf } from './model/changes'
 
 export interface Plan {
   result?: Schemas['ConfigResult']
+  readAt: number // of the result; 0 if there is none
   issues: Issue[]
   refusal?: string // the kind of problem
   code?: string // its code
@@ -18,7 +19,7 @@ export interface Plan {
 export function usePlan(parts: Part[], enabled: boolean): Plan {
   const now = enabled ? JSON.stringify(parts) : ''
   const [asked] = useDebouncedValue(now, 400)
-  const query = useQuery<Omit<Plan, 'pending'>>({
+  const query = useQuery<Omit<Plan, 'pending' | 'readAt'>>({
     queryKey: ['/config', 'plan', asked],
     enabled: enabled && asked !== '',
     gcTime: 0,
@@ -36,6 +37,11 @@ export function usePlan(parts: Part[], enabled: boolean): Plan {
       }
     },
   })
-  if (!enabled) return { issues: [], pending: false }
-  return { issues: [], ...query.data, pending: asked !== now || query.isPlaceholderData || !query.data }
+  if (!enabled) return { issues: [], readAt: 0, pending: false }
+  return {
+    issues: [],
+    ...query.data,
+    readAt: query.dataUpdatedAt,
+    pending: asked !== now || query.isPlaceholderData || !query.data,
+  }
 }

@@ -124,7 +124,7 @@ function Form({ subject, now, close }: { subject: Subject; now: Got<unknown>; cl
             : plan.error ? <ErrorBox error={plan.error} /> : !body ? <Skeleton height={60} /> : (
               <Stack gap="sm">
                 {(body.effects ?? []).length === 0 && <Text size="sm">No clients move.</Text>}
-                {byRank(body.effects).slice(0, 3).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={5} />)}
+                {byRank(body.effects).slice(0, 3).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} at={plan.dataUpdatedAt} rows={5} />)}
                 {warnings.length > 0 && <Alert color="yellow" variant="light" title="Before you save"><List size="sm">{warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
               </Stack>
             )}

@@ -169,7 +169,7 @@ function World({ q, inside, name, explained, set }: { q: Question; inside?: true
         </div>
       )}
       {changed && then.data?.body.unmonitored && <Box mt="md"><Unmonitored endpoints={then.data.body.unmonitored} /></Box>}
-      {changed && effect && <Box mt="md"><EffectTable effect={effect} rows={10} /></Box>}
+      {changed && effect && <Box mt="md"><EffectTable effect={effect} at={then.dataUpdatedAt} rows={10} /></Box>}
       {changed && then.data && !effect && <Text size="sm" mt="md">No clients move.</Text>}
     </Panel>
   )

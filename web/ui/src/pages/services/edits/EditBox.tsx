@@ -26,7 +26,7 @@ export function Field({ set, ...props }: TextInputProps & { set: (text: string) 
 }
 
 /** The preview, or the reason why there is none. */
-function Outlook({ edit: { preview, pending, problems }, fields }: { edit: Edit; fields: string[] }) {
+function Outlook({ edit: { preview, readAt, pending, problems }, fields }: { edit: Edit; fields: string[] }) {
   const general = problems.filter((p) => !fields.includes(p.pointer)).map((p) => p.message)
   if (general.length > 0)
     return (
@@ -42,7 +42,7 @@ function Outlook({ edit: { preview, pending, problems }, fields }: { edit: Edit;
       </Text>
     )
   if (!preview.plan) return <Text size="sm">There is nothing to change. {preview.notes.join(' ')}</Text>
-  return <PlanPreview result={preview.plan} advice={preview} effects folded />
+  return <PlanPreview result={preview.plan} readAt={readAt} advice={preview} effects folded />
 }
 
 const reveal = (element: HTMLElement | null) => void element?.scrollIntoView({ block: 'center' })

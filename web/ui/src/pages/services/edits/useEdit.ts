@@ -119,6 +119,7 @@ export function useEdit(outline: Outline | undefined, done: () => void) {
   )
   return {
     preview: seen?.body,
+    readAt: query.dataUpdatedAt,
     pending: now !== '' && !seen && problems.length === 0,
     problems,
     errorAt: (pointer: string) => problems.find((p) => p.pointer === pointer)?.message,
