@@ -80,6 +80,7 @@ func TestFailedHandoverIsNotRepeatedToAStalledVoter(t *testing.T) {
 
 		var first successor
 		eventually(t, "a better leader", func() (ok bool) {
+			synctest.Wait() // a report that is due at this instant would change the choice between the calls below
 			first, ok = leader.betterLeader(nil)
 			return ok
 		})
