@@ -16,6 +16,10 @@ var idnaProfile = idna.New(idna.MapForLookup(), idna.Transitional(false), idna.B
 // dotReplacer converts the Unicode label separators to ASCII dots (UTS 46 section 2.3).
 var dotReplacer = strings.NewReplacer("\u3002", ".", "\uff0e", ".", "\uff61", ".")
 
+// sharpSReplacer maps the capital sharp s as UTS 46 did before Unicode 15.1. Raft logs hold scopes as they were typed, so a
+// name must keep its meaning whichever tables Go has.
+var sharpSReplacer = strings.NewReplacer("\u1e9e", "ss")
+
 // ASCIIName converts the non-ASCII labels of a name to A-labels (RFC 5890), the form used in queries:
 // "münchen.example" becomes "xn--mnchen-3ya.example". Escaped bytes such as \195 are left unchanged.
 func ASCIIName(text string) (string, error) {
@@ -36,7 +40,7 @@ func ASCIIName(text string) (string, error) {
 		if strings.IndexFunc(l, func(r rune) bool { return r >= utf8.RuneSelf }) < 0 {
 			continue
 		}
-		a, err := idnaProfile.ToASCII(l)
+		a, err := idnaProfile.ToASCII(sharpSReplacer.Replace(l))
 		if err != nil || a == "" {
 			return "", message.Errorf("name %q: label %q is not a valid internationalized name (IDNA); use its A-label (xn--...) if it has one", text, l)
 		}

@@ -11,6 +11,7 @@ func TestInternationalNames(t *testing.T) {
 		"MÜNCHEN.Example.net.":  "xn--mnchen-3ya.example.net",
 		"mu\u0308nchen.example": "xn--mnchen-3ya.example", // a combining diaeresis, as macOS writes it
 		"straße.example":        "xn--strae-oqa.example",  // IDNA 2008 does not map it to strasse
+		"STRAẞE.example":        "strasse.example",        // as in every release
 		"*.bücher.example":      "*.xn--bcher-kva.example",
 		"_sip._tcp.bücher.de":   "_sip._tcp.xn--bcher-kva.de",
 		"例え。テスト":                "xn--r8jz45g.xn--zckzah",
