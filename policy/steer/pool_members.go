@@ -306,10 +306,13 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 
 		p.onlyPrimary = p.onlyPrimary || m.Unfit
 		m.Unfit = m.Unfit && !m.Primary && remarks.Role == monitor.RoleReplica
+		effect := forces.EffectOn(spec, e)
 		switch {
 		case h.Own:
 			m.Measured = s.Health(spec, e, nil).Status
 			remarks.Why = "this node is behind or has no leader, and uses the probes of the nodes that it can reach"
+		case m.Fallback != NoFallback && effect.Drained != "":
+			remarks.Why = "it passes its probes again"
 		case m.Fallback != NoFallback:
 			remarks.Why = "it passes its probes, and is served if nothing is available"
 		case h.Provisional:
@@ -323,7 +326,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			m.Fell = m.Since
 		}
 
-		m.applyControls(&remarks, s, forces.EffectOn(spec, e))
+		m.applyControls(&remarks, s, effect)
 		if h.FailedOnce && m.Status == h.Status && remarks.Forced == "" {
 			remarks.relapse = relapseOf(s, &h, inputs)
 		}

@@ -59,3 +59,15 @@ func TestLastResortWithOneFamilyBeatsDeadRegionWithBoth(t *testing.T) {
 		t.Errorf("A gets %q", formatShares(got))
 	}
 }
+
+func TestDrainedMemberIsNotSaidToBeServed(t *testing.T) {
+	w := newWorld().pool("p", "us", 0, "a down", "b down drained")
+	w.passing = map[string]Fallback{"p/a@m": Passing, "p/b@m": Passing}
+
+	members := w.tree(t, pool("p").Steering).Pools[0].Members
+	for i, want := range []string{"it passes its probes, and is served if nothing is available", "it passes its probes again"} {
+		if got := members[i].Why; got != want {
+			t.Errorf("%s: Why = %q, want %q", members[i].ID, got, want)
+		}
+	}
+}
