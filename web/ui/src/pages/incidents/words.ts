@@ -20,8 +20,17 @@ export const caveats = ({ notes = [], missing = [] }: Incident) =>
 /** Returns the address or hostname in a server's name, such as "db1 (192.0.2.1) in pool web". */
 export const addressIn = (name: string) => /\((.+)\)/.exec(name)?.[1] ?? name.split(' ')[0]
 
-/** Reports whether a report belongs to an incident that ended while its servers still failed. */
-export const endedUnrepaired = (
-  report: Pick<Schemas['Report'], 'incidents'>,
-  incidents: readonly Pick<Incident, 'id' | 'unrepaired'>[],
-) => incidents.some((v) => v.unrepaired && report.incidents?.includes(v.id))
+/**
+ * Reports whether a report's servers still failed when a drain or an edit ended its incident. An earlier failure of
+ * the same incident may well have recovered.
+ */
+export function endedUnrepaired(
+  report: Pick<Schemas['Report'], 'incidents' | 'at'>,
+  incidents: readonly Pick<Incident, 'id' | 'unrepaired' | 'ended'>[],
+): boolean {
+  const incident = incidents.find((v) => v.unrepaired && report.incidents?.includes(v.id))
+  const { restored } = report.at
+  if (!incident?.ended || !restored) return !!incident
+
+  return Date.parse(restored) > Date.parse(incident.ended)
+}
