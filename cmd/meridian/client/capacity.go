@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -90,6 +91,7 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 					out = targetsOut(cmd.Context(), conn)
 				}
 				printCapacity(cmd.OutOrStdout(), report, sole, out)
+				warnOfErrors(cmd, conn)
 			}
 
 			troubled := func(f api.Forecast) bool { return f.Result != capacity.OK && f.Result != capacity.Tight }
@@ -139,6 +141,17 @@ func targetsOut(ctx context.Context, conn *cli.Connection) map[string]string {
 		add("pool/"+h.Pool, h.PoolState, h.PoolLabel)
 	}
 	return out
+}
+
+// warnOfErrors warns of the servers that fail requests, because a forecast that sends them more clients can still be ok.
+// It prints nothing if the status cannot be read.
+func warnOfErrors(cmd *cobra.Command, conn *cli.Connection) {
+	status, _, _ := cli.Decode[api.StatusReport](cli.ReadResponse(conn.GetStatus(cmd.Context(), nil)))
+	for _, p := range status.Problems {
+		if p.Kind == string(assess.FailingRequests) || p.Kind == string(assess.Unreliable) {
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: these forecasts judge load, and not errors. %s (see meridian status)\n", p.Summary)
+		}
+	}
 }
 
 // soleRegions maps each provider among the losses that has only one region to that region, if it is among them too.

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -41,5 +42,21 @@ func TestCapacitySaysThatADrainedRegionIsDown(t *testing.T) {
 	eu, us, _ := strings.Cut(out.String(), "If region/us is lost")
 	if !strings.Contains(eu, "down, and drained") || !strings.Contains(us, "It is already down, and drained.") {
 		t.Errorf("got\n%s\nwant the state of region/us in its row and under its own loss", &out)
+	}
+}
+
+func TestCapacityWarnsOfServersThatFailRequests(t *testing.T) {
+	t.Parallel()
+	node := loadedNode(t)
+	addr := apiServer(t, node).URL
+	const warning = "warning: these forecasts judge load, and not errors. "
+	if out, _ := runLine(t, addr, "capacity us-east", ""); strings.Contains(out, warning) {
+		t.Errorf("got a warning without a failure:\n%s", out)
+	}
+
+	failures := &policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50, Settled: true}
+	node.RecordVerdicts(policy.VerdictChange{Verdict: policy.Verdict{Check: "web-eu/a@web", Status: policy.Up, Ramp: 100, Failures: failures}})
+	if out, _ := runLine(t, addr, "capacity us-east", ""); !strings.Contains(out, warning+"eu-central is unreliable") {
+		t.Errorf("got\n%s\nwant a warning about eu-central", out)
 	}
 }

@@ -21,5 +21,11 @@ export default {
       await s.sees(page.getByText(/% of .* recent requests/))
       await s.look(page, 'endpoint')
     })
+    await s.step('the capacity page does not call that ok', async () => {
+      await s.go(page, '/capacity', 'Capacity')
+      await s.sees(page.getByRole('note').getByText(/fails most of its requests/))
+      await s.sees(page.locator('main').getByText('with errors', { exact: true }), 60_000)
+      await s.look(page, 'capacity')
+    })
   },
 }

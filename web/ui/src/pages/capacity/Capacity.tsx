@@ -15,9 +15,11 @@ import { Estimated } from '../../shared/Estimated'
 import { LoadBars, ResultBadge, barKey } from '../../shared/LoadBars'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
+import { Points } from '../../shared/Points'
 import { percent } from '../../shared/Share'
 import { StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
+import { statusQuery } from '../overview/ask'
 import { type Out, headline, regionsOut, results } from './headline'
 import { Moves, distanceText } from './Moves'
 import { soleProviders } from './providers'
@@ -78,6 +80,9 @@ function Loss({ forecast, provider, out, show }: LossProps) {
   )
 }
 
+// The kinds of problem in which servers get clients, but fail their requests.
+const withErrors = ['failing-requests', 'unreliable']
+
 const rank = (f: Schemas['Forecast']) => results.indexOf(f.result)
 
 function Report({
@@ -96,6 +101,7 @@ function Report({
   show: (lose?: string) => void
 }) {
   const map = useRef<HTMLDivElement>(null)
+  const errors = useQuery(statusQuery).data?.body.problems.filter((p) => withErrors.includes(p.kind)) ?? []
   const providers = soleProviders(
     report.losses.map((f) => f.lost),
     regions,
@@ -118,9 +124,20 @@ function Report({
     <SimpleGrid cols={{ base: 1, lg: 2 }} style={{ alignItems: 'start' }}>
       <Panel
         title={headline(worst.result, out)}
-        actions={<ResultBadge result={worst.result} />}
+        actions={
+          errors.length > 0 && worst.result === 'ok' ? (
+            <StatusBadge state="degraded" word="with errors" />
+          ) : (
+            <ResultBadge result={worst.result} />
+          )
+        }
         style={{ gridColumn: '1 / -1' }}
       >
+        {errors.length > 0 && (
+          <Alert color="yellow" variant="light" mb="xs" role="note" title="These forecasts judge load, and not errors">
+            <Points of={errors.map((p) => `${p.summary}.`)} most={5} />
+          </Alert>
+        )}
         <Text size="sm" c="dimmed">
           Outages that the other regions could not absorb are listed first. {barKey} Client percentages are{' '}
           <Estimated sources={worst.sources} at={readAt} />.

@@ -21,7 +21,7 @@ test('the headline names the regions that are out already', () => {
     `us is already down. ap is already drained. If one more ${holds}`,
   )
   expect(headline('stranded', regionsOut(standings({ ...states, af: 'down' })))).toBe(
-    '3 regions are already down or drained. Some clients would have no available server left.',
+    '3 regions are already down or drained. If one more region or provider fails, some clients could have no available server left.',
   )
 })
 

@@ -23,10 +23,11 @@ export const results = ['overloaded', 'stranded', 'unknown', 'tight', 'ok']
 
 /** Says what the worst result means for the whole page, after naming what is out already. */
 export function headline(result: string, out: readonly Out[]): string {
-  const holds = `If ${out.length > 0 ? 'one more' : 'any one'} region or provider fails, the other regions can take the traffic`
+  const next = out.length > 0 ? 'one more' : 'one'
+  const holds = `If ${out.length > 0 ? next : 'any one'} region or provider fails, the other regions can take the traffic`
   const summaries: Record<string, string> = {
-    overloaded: 'Some regions would get more load than they can take.',
-    stranded: 'Some clients would have no available server left.',
+    overloaded: `If ${next} region or provider fails, some regions could get more load than they can take.`,
+    stranded: `If ${next} region or provider fails, some clients could have no available server left.`,
     unknown:
       'Meridian cannot predict the effect of every outage, because some regions have no capacity set or report no load.',
     tight: `${holds}, but some would be close to their capacity.`,
