@@ -1,3 +1,5 @@
+import assert from 'node:assert/strict'
+
 import { settled } from './lib/places.mjs'
 
 /** A region breaks, and is healed: what the page that is always open shows of it. */
@@ -45,9 +47,20 @@ export default {
       await s.sees(page.getByText('failed', { exact: true }))
       await s.axe(page, 'endpoint that is down')
     })
-    await s.step('healed, it comes back', async () => {
-      await s.world.faults('heal', 'us-east')
+    await s.step('a dialog outlasts the problem whose button opened it', async () => {
       await s.go(page, '/', 'Overview')
+      const box = await s.open(page, page.getByRole('region', { name: 'Your users' }).getByRole('button', { name: /^Fail over/ }))
+      await box.getByLabel('Reason').fill('fire')
+
+      await s.world.faults('heal', 'us-east')
+      await s.sees(page.locator('.users h2', { hasText: 'Your service is up' }), 60_000)
+      assert.equal(await box.getByLabel('Reason').inputValue(), 'fire')
+      await s.look(page, 'dialog after the recovery')
+
+      await box.getByRole('button', { name: 'Cancel' }).click()
+      await s.gone(box)
+    })
+    await s.step('healed, it comes back', async () => {
       await s.sees(page.locator('svg [aria-label^="us-east"][aria-label$=": up"]'), 60_000)
       await s.sees(page.getByRole('heading', { name: 'Your service is up' }))
       if (await us.count() !== 1) throw new Error('the marker of us-east is not alone')

@@ -54,9 +54,29 @@ export default {
       await s.gone(box)
     })
 
+    await s.step('an open dialog says that a colleague has done the same', async () => {
+      const other = await s.login()
+      await s.go(other, '/', 'Overview')
+      const regions = other.getByRole('table', { name: 'Regions' })
+
+      const drain = await s.open(other, regions.getByRole('button', { name: 'Drain ap-southeast' }))
+      const { body } = await s.put('POST', '/controls', { target: 'region/ap-southeast', action: 'drain', reason: 'x' })
+      await s.sees(drain.getByText('This is already drained.'))
+      await drain.getByRole('button', { name: 'Cancel' }).click()
+      await s.gone(drain)
+
+      const undrain = await s.open(other, regions.getByRole('button', { name: /^Undrain/ }))
+      await s.put('DELETE', `/controls/${body.id}`)
+      await s.sees(undrain.getByText('This has already ended.'))
+      assert.ok(await submit(undrain).isDisabled())
+      await s.look(other, 'ended')
+      await other.close()
+    })
+
     await s.step('a preview that fails does not prevent a failover', async () => {
       await page.route('**/moving/failover', (route) => route.fulfill({ status: 404 }))
       const box = await s.open(page, 'Fail over')
+      await box.getByLabel('Reason').fill('fire')
       await submit(box).click({ trial: true })
       await box.getByRole('button', { name: 'Cancel' }).click()
       await s.gone(box)

@@ -3,6 +3,7 @@ import { useCallback, useEffect, useRef, useState } from 'react'
 import { flushSync } from 'react-dom'
 
 import { Box } from '../shared/ConfirmAction'
+import { LastingDialogs } from '../shared/Lasting'
 import { Opened } from '../shared/MenuButton'
 import { later } from '../shared/later'
 import { Footer } from './Footer'
@@ -39,7 +40,7 @@ export function Shell() {
       <Navigation chosen={() => setMenu(false)} />
       <main className="main" id="content" ref={main} tabIndex={-1}>
         <StaleBanner />
-        <Outlet />
+        <LastingDialogs><Outlet /></LastingDialogs>
         <Footer />
       </main>
       {palette && <Palette close={closePalette} />}

@@ -12,6 +12,9 @@ export const Box = later(() => import('./ConfirmBox'))
 /** Inside this, a ConfirmAction has no button and opens its dialog at once. The value is called when the dialog closes. */
 export const OpenAtOnce = createContext<(() => void) | undefined>(undefined)
 
+/** Inside this, a ConfirmAction's button calls the value instead of opening its own dialog. */
+export const OpenElsewhere = createContext<(() => void) | undefined>(undefined)
+
 interface ConfirmProps extends Confirmation {
   needs: Rank
   refused?: string // why a dry run or a safety rule forbids it: the button is disabled and says so
@@ -27,6 +30,7 @@ export function ConfirmAction({ onOpen, onClose, button, ...asked }: ConfirmProp
   const forbidden = whyNot ?? asked.refused
   const inRow = useContext(RowName) !== undefined
   const closed = useContext(OpenAtOnce)
+  const elsewhere = useContext(OpenElsewhere)
   const begin = useEffectEvent(() => { if (closed) onOpen?.() })
   useEffect(() => { begin() }, [])
   if (closed) return <OpenAtOnce value={undefined}><Box {...asked} opened close={closed} forbidden={forbidden} /></OpenAtOnce>
@@ -34,7 +38,7 @@ export function ConfirmAction({ onOpen, onClose, button, ...asked }: ConfirmProp
     <>
       <Guarded why={forbidden}>
         <Button size="compact-sm" variant="default" aria-label={inRow ? (asked.title.startsWith(asked.label) ? '' : `${asked.label}: `) + asked.title.replace(/\?$/, '') : undefined} {...button} data-disabled={forbidden ? true : undefined} aria-disabled={!!forbidden}
-          onClick={(e) => { if (forbidden) e.preventDefault(); else { onOpen?.(); setOpened(true) } }}>{asked.label}</Button>
+          onClick={(e) => { if (forbidden) e.preventDefault(); else if (elsewhere) elsewhere(); else { onOpen?.(); setOpened(true) } }}>{asked.label}</Button>
       </Guarded>
       {opened !== undefined && <RowName value={undefined}><Box {...asked} opened={opened} close={() => { onClose?.(); setOpened(false) }} forbidden={forbidden} /></RowName>}
     </>

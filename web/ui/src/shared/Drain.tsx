@@ -1,6 +1,6 @@
 import { type ButtonProps } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { type ReactNode, useMemo, useState } from 'react'
+import { type ComponentProps, type ReactNode, useMemo, useState } from 'react'
 
 import { type Got, read, write } from '../api/client'
 import { serverTime } from '../api/clock'
@@ -14,6 +14,7 @@ import { canRamp, commandOf, durationOf, flags, plainDrain, question, requestOf,
 import { controlPreview } from './controlPreview'
 import { because, shell } from './CopyAs'
 import { targetText } from './kinds'
+import { Lasting } from './Lasting'
 import { later } from './later'
 import type { LiftPlan } from './LiftOptions'
 import { machineTargets } from './targets'
@@ -24,7 +25,9 @@ const LiftFacts = later(() => import('./LiftFacts'))
 const LiftOptions = later(() => import('./LiftOptions'))
 
 /** Takes a part of the world out of answers: shows whom it moves, and is disabled with the reason when a safety rule forbids it. */
-export function DrainAction({ target, narrow, service, button }: { target: string; narrow?: boolean; service?: string; button?: ButtonProps }) {
+export const DrainAction = (props: ComponentProps<typeof Drain>) => <Lasting><Drain {...props} /></Lasting>
+
+function Drain({ target, narrow, service, button }: { target: string; narrow?: boolean; service?: string; button?: ButtonProps }) {
   const outlook = useQuery(get('/safety')).data?.body.targets.find((t) => t.target === target)
   const controls = useQuery(get('/controls')).data?.body.items
   const servers = useServers()
@@ -85,12 +88,15 @@ export function ControlAction({ label, target, narrow, service, button, refused,
 }
 
 /** Lifts a control, as it is on the screen: if it has changed since, nothing happens. */
-export function LiftAction({ id, what, button }: { id: string; what: string; button?: ButtonProps }) {
+export const LiftAction = (props: ComponentProps<typeof Lift>) => <Lasting><Lift {...props} /></Lasting>
+
+function Lift({ id, what, button }: { id: string; what: string; button?: ButtonProps }) {
   const servers = useServers()
   const all = useQuery(get('/controls')).data?.body.items
   const controls = useMemo(() => setTogether(id, all ?? [], servers), [id, all, servers])
   const name = controls.length > 1 ? `server ${servers.name(what)}` : targetText(what, servers)
-  const { verb, phrase } = ending(controls[0], name)
+  const [first] = useState(controls[0])
+  const { verb, phrase } = ending(controls[0] ?? first, name)
   const [seen, setSeen] = useState<Got<Control>>()
   const [plan, setPlan] = useState<LiftPlan>({ override: [] })
   const over = durationOf(plan.over ?? '')
@@ -116,7 +122,7 @@ export function LiftAction({ id, what, button }: { id: string; what: string; but
         curl: plan.override.length > 0 ? undefined : { method: 'DELETE', path: `/controls/${id}${over ? `?over=${over}` : ''}`, reason: why },
         cli: `${verb === 'Undrain' ? 'undrain' : 'lift'} ${shell(id)}${flags('over', over)}${flags('override', ...plan.override)}${because(why)}`,
       })}
-      onOpen={open} run={(reason) => lift.mutateAsync(reason)}>
+      refused={first && controls.length === 0 && !lift.isPending ? 'This has already ended.' : undefined} onOpen={open} run={(reason) => lift.mutateAsync(reason)}>
       <LiftFacts controls={controls} />
       <LiftOptions plan={plan} set={setPlan} gradual={!!seen && canRamp(seen.body.action) && seen.body.kept !== undefined} error={lift.error} />
     </ConfirmAction>

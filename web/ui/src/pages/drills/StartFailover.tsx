@@ -7,11 +7,20 @@ import { useWrite } from '../../api/queries'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { flags } from '../../shared/controlPlan'
 import { because, shell } from '../../shared/CopyAs'
+import { Lasting } from '../../shared/Lasting'
 import { OverrideRules } from '../../shared/OverrideRules'
 import { FailoverOutlook } from './FailoverOutlook'
 
 /** The button that runs a plan as a real failover, after showing what that would do. */
 export function StartFailover({ plan }: { plan: string }) {
+  return (
+    <Lasting>
+      <Failover plan={plan} />
+    </Lasting>
+  )
+}
+
+function Failover({ plan }: { plan: string }) {
   const navigate = useNavigate()
   const [override, setOverride] = useState<string[]>([])
   const [ready, setReady] = useState(false)
