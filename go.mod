@@ -2,10 +2,6 @@ module github.com/meridian-gtm/meridian
 
 go 1.27.0
 
-// Offer an X25519 key share, as browsers do. With Go's default of P-384, probes cost more, and a server without that
-// curve needs a second hello, which counts towards maxLatency.
-godebug tlsdemote256ecc=0
-
 ignore ./web/ui/node_modules
 
 require (

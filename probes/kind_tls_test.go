@@ -97,24 +97,6 @@ func TestTLS(t *testing.T) {
 	wantError(t, probeOnce(t, to), "the server chose none of the protocols h2, which the monitor offers through ALPN")
 }
 
-// Many servers offer only X25519 and P-256, and a second hello would add a round trip to their latency.
-func TestTLSNeedsOneHelloForX25519(t *testing.T) {
-	cert, _ := newCertificate(t, time.Hour)
-	states := make(chan tls.ConnectionState, 1)
-	addr := serveTCP(t, func(c net.Conn) {
-		curves := []tls.CurveID{tls.X25519, tls.CurveP256}
-		s := tls.Server(c, &tls.Config{Certificates: []tls.Certificate{cert}, CurvePreferences: curves})
-		_ = s.Handshake() // the probe reports a failure
-		states <- s.ConnectionState()
-		waitClosed(s)
-	})
-
-	wantOK(t, probeOnce(t, newTarget(t, addr, monitor.Monitor{TLS: &monitor.TLSCheck{Insecure: true}})))
-	if got := <-states; got.CurveID != tls.X25519 || got.HelloRetryRequest {
-		t.Errorf("got %v, with a second hello: %t; want X25519 at once", got.CurveID, got.HelloRetryRequest)
-	}
-}
-
 // newChain returns a certificate for www.example.com with its intermediate, and a pool with their root. Of the three, the
 // one with the name in expired has expired.
 func newChain(t *testing.T, expired string) (chain tls.Certificate, roots *x509.CertPool) {

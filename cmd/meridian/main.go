@@ -1,3 +1,7 @@
+// Offer an X25519 key share, as browsers do. With Go's default of P-384, probes cost more, and a server without that
+// curve needs a second hello, which counts towards maxLatency. go install would ignore this setting in go.mod.
+//go:debug tlsdemote256ecc=0
+
 // Command meridian runs a node or probe agent, the three-region demo, and the client commands for operators.
 //
 // This package holds only the parts that belong to the process: flags, signals, inherited sockets, systemd
