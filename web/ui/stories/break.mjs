@@ -59,6 +59,7 @@ export default {
 
       await box.getByRole('button', { name: 'Cancel' }).click()
       await s.gone(box)
+      await page.waitForFunction(() => document.activeElement?.id === 'content')
     })
     await s.step('healed, it comes back', async () => {
       await s.sees(page.locator('svg [aria-label^="us-east"][aria-label$=": up"]'), 60_000)

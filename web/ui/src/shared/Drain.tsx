@@ -90,13 +90,14 @@ export function ControlAction({ label, target, narrow, service, button, refused,
 /** Lifts a control, as it is on the screen: if it has changed since, nothing happens. */
 export const LiftAction = (props: ComponentProps<typeof Lift>) => <Lasting><Lift {...props} /></Lasting>
 
-function Lift({ id, what, button }: { id: string; what: string; button?: ButtonProps }) {
+function Lift({ id: asked, what, button }: { id: string; what: string; button?: ButtonProps }) {
   const servers = useServers()
   const all = useQuery(get('/controls')).data?.body.items
+  const [group] = useState(() => setTogether(asked, all ?? [], servers)) // when the dialog opened; a failed write may leave a part of it
+  const id = [asked, ...group.map((c) => c.id)].find((each) => all?.some((c) => c.id === each)) ?? asked
   const controls = useMemo(() => setTogether(id, all ?? [], servers), [id, all, servers])
   const name = controls.length > 1 ? `server ${servers.name(what)}` : targetText(what, servers)
-  const [first] = useState(controls[0])
-  const { verb, phrase } = ending(controls[0] ?? first, name)
+  const { verb, phrase } = ending(controls[0] ?? group[0], name)
   const [seen, setSeen] = useState<Got<Control>>()
   const [plan, setPlan] = useState<LiftPlan>({ override: [] })
   const over = durationOf(plan.over ?? '')
@@ -108,7 +109,7 @@ function Lift({ id, what, button }: { id: string; what: string; button?: ButtonP
   const shown = (c: Control) => [c.target, c.action, c.phase === 'returning']
   const send = (reason: string, etag?: string, which = id) => write('delete', '/controls/{id}', { params: { path: { id: which }, query: { over } } } as never, { etag, reason, override: plan.override })
   const lift = useWrite(async (reason: string) => {
-    await (seen ? writeAsSeen({ seen, reread, shown }, ({ etag }) => send(reason, etag)) : send(reason))
+    await (seen?.body.id === id ? writeAsSeen({ seen, reread, shown }, ({ etag }) => send(reason, etag)) : send(reason))
     for (const other of controls.slice(1)) await send(reason, undefined, other.id)
   })
   const open = () => {
@@ -122,7 +123,7 @@ function Lift({ id, what, button }: { id: string; what: string; button?: ButtonP
         curl: plan.override.length > 0 ? undefined : { method: 'DELETE', path: `/controls/${id}${over ? `?over=${over}` : ''}`, reason: why },
         cli: `${verb === 'Undrain' ? 'undrain' : 'lift'} ${shell(id)}${flags('over', over)}${flags('override', ...plan.override)}${because(why)}`,
       })}
-      refused={first && controls.length === 0 && !lift.isPending ? 'This has already ended.' : undefined} onOpen={open} run={(reason) => lift.mutateAsync(reason)}>
+      refused={group.length > 0 && controls.length === 0 && !lift.isPending ? 'This has already ended.' : undefined} onOpen={open} run={(reason) => lift.mutateAsync(reason)}>
       <LiftFacts controls={controls} />
       <LiftOptions plan={plan} set={setPlan} gradual={!!seen && canRamp(seen.body.action) && seen.body.kept !== undefined} error={lift.error} />
     </ConfirmAction>

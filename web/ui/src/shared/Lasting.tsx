@@ -1,9 +1,10 @@
 import { useLocation } from '@tanstack/react-router'
-import { type ReactNode, createContext, use, useCallback, useState } from 'react'
+import { type ReactNode, createContext, use, useCallback, useEffect, useRef, useState } from 'react'
 
 import { OpenAtOnce, OpenElsewhere } from './ConfirmAction'
 
 interface Shown {
+  click: number // counts up, so that each dialog starts afresh
   action: ReactNode
   path: string // of the page that opened it
   opener: Element | null
@@ -27,16 +28,31 @@ export function LastingDialogs({ children }: { children: ReactNode }) {
   const [shown, setShown] = useState<Shown>()
   if (shown && shown.path !== path) setShown(undefined)
 
-  const show = useCallback((action: ReactNode) => setShown({ action, path, opener: document.activeElement }), [path])
-  const close = () => {
-    setShown(undefined)
-    if (shown?.opener instanceof HTMLElement) shown.opener.focus()
-  }
+  const clicks = useRef(0)
+  const show = useCallback(
+    (action: ReactNode) => setShown({ click: ++clicks.current, action, path, opener: document.activeElement }),
+    [path],
+  )
+
+  // A slow write closes its dialog when it ends, and by then the user may have opened another.
+  const close = () => setShown((now) => (now === shown ? undefined : now))
 
   return (
     <>
       <Show value={show}>{children}</Show>
-      {shown && <OpenAtOnce value={close}>{shown.action}</OpenAtOnce>}
+      {shown && <Dialog key={shown.click} shown={shown} close={close} />}
     </>
   )
+}
+
+/** Opens an action's dialog. Afterwards it returns the focus to the button, or to the page if the button is gone. */
+function Dialog({ shown: { action, opener }, close }: { shown: Shown; close: () => void }) {
+  useEffect(() => {
+    return () => {
+      const target = opener instanceof HTMLElement && opener.isConnected ? opener : document.querySelector('main')
+      target?.focus({ preventScroll: true })
+    }
+  }, [opener])
+
+  return <OpenAtOnce value={close}>{action}</OpenAtOnce>
 }

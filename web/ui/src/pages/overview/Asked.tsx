@@ -1,4 +1,5 @@
 import { getRouteApi } from '@tanstack/react-router'
+import { useState } from 'react'
 
 import type { Control } from '../../api/controls'
 import { OpenAtOnce } from '../../shared/ConfirmAction'
@@ -10,7 +11,12 @@ const route = getRouteApi('/app/')
 export function Asked({ controls }: { controls: readonly Control[] }) {
   const { drain, lift } = route.useSearch()
   const navigate = route.useNavigate()
-  const control = controls.find((c) => c.id === lift)
+
+  // The dialog stays if somebody else ends the control, and says so.
+  const [found, setFound] = useState<Control>()
+  const control = found?.id === lift ? found : controls.find((c) => c.id === lift)
+  if (control !== found) setFound(control)
+
   return (
     <OpenAtOnce value={() => void navigate({ search: {}, replace: true })}>
       {drain && <DrainAction key={drain} target={drain} />}

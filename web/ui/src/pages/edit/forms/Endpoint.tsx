@@ -132,8 +132,7 @@ export function DrainEndpoint({ pool, name, button }: { pool: string; name: stri
   const health = useQuery(get('/health', { params: { query: { pool, state: 'drained' } } })).data?.body.items
   const covering = health?.find((e) => e.endpoint === target)?.controls
 
-  // The key closes an open dialog if its row comes to stand for another endpoint.
-  return <DrainOrLift key={target} target={target} covering={covering} button={button} />
+  return <DrainOrLift target={target} covering={covering} button={button} />
 }
 
 /** A row's Drain button, if the row's name is that of a stored endpoint and of no other row. */
