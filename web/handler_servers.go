@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"net/http"
+	"strconv"
 
 	"github.com/gin-gonic/gin"
 
@@ -30,13 +31,14 @@ func (s *server) ListServers(c *gin.Context, params api.ListServersParams) {
 		return false
 	})
 
-	list, err := suggest.Servers(s.cfg.Node.State(), params, health)
+	state := s.cfg.Node.State()
+	list, err := suggest.Servers(state, params, health)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
 
-	labels := status.NewLabeler(s.cfg.Node.State(), nil)
+	labels := status.NewLabeler(state, nil)
 	for i := range list {
 		var g status.Group
 		for _, id := range list[i].Endpoints {
@@ -48,5 +50,6 @@ func (s *server) ListServers(c *gin.Context, params api.ListServersParams) {
 	}
 
 	addJobs(list, s.loggedRequests())
+	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
 	s.writeJSON(c, http.StatusOK, api.ServerList{Items: list})
 }

@@ -453,6 +453,7 @@ paths:
       responses:
         '200':
           description: The servers.
+          headers: {X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/ServerList'}}}
         default: {$ref: '#/components/responses/Refused'}
   /suggestions/zone:

@@ -90,7 +90,7 @@ const everyServer = { params: { query: { merged: true, brief: true } } }
 export const serverList = get('/servers', everyServer)
 
 interface Grouping {
-  revision?: string // of the configuration, on which alone the grouping depends
+  revision?: string // of the configuration, on which alone the grouping depends; absent if unknown
   servers: Server[]
 }
 
@@ -98,18 +98,23 @@ async function readGrouping({ client, queryKey, signal }: QueryFunctionContext):
   const held = client.getQueryData<Grouping>(queryKey)
   if (!held) {
     const [pools, list] = await Promise.all([client.fetchQuery(get('/pools')), client.fetchQuery(serverList)]) // shared with the page
-    return { revision: pools.etag, servers: list.body.items.map(serverOf) }
+
+    // An edit can fall between the two responses, or overtake a request that was under way.
+    const revision = (list.index ?? -1) >= (pools.index ?? 0) ? pools.etag : undefined
+    const overtaken = client.getQueryState(serverList.queryKey)?.isInvalidated
+    if (!overtaken) return { revision, servers: list.body.items.map(serverOf) }
   }
 
   // The regions are a short list that carries the revision. A shared request that is under way may have missed an edit.
   const { etag: revision } = await read('/regions', undefined, signal)
-  if (revision === held.revision) return held
+  if (held && revision === held.revision) return held
 
   const { body } = await read('/servers', everyServer, signal)
   return { revision, servers: body.items.map(serverOf) }
 }
 
-const grouping = { queryKey: ['/pools', 'servers'], queryFn: readGrouping }
+/** The servers as the node groups them. They are read again only when the configuration has changed. */
+export const grouping = { queryKey: ['/pools', 'servers'], queryFn: readGrouping }
 
 const onlyIfInvalidated = (query: { state: { isInvalidated: boolean } }) => query.state.isInvalidated
 
