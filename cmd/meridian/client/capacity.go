@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
-	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -148,7 +147,7 @@ func targetsOut(ctx context.Context, conn *cli.Connection) map[string]string {
 func warnOfErrors(cmd *cobra.Command, conn *cli.Connection) {
 	status, _, _ := cli.Decode[api.StatusReport](cli.ReadResponse(conn.GetStatus(cmd.Context(), nil)))
 	for _, p := range status.Problems {
-		if p.Kind == string(assess.FailingRequests) || p.Kind == string(assess.Unreliable) {
+		if p.Kind == "failing-requests" || p.Kind == "unreliable" {
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: these forecasts judge load, and not errors. %s (see meridian status)\n", p.Summary)
 		}
 	}
