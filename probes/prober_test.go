@@ -416,7 +416,9 @@ func TestSetChecks(t *testing.T) {
 		w := newTestProber(t, Config{Rand: fixedRand(0.5)})
 		c := makeChecks(4)
 		w.SetChecks([]policy.Check{c[2], c[0], c[1], c[1]}) // unsorted, with a duplicate
-		w.slow[c[3].ID] = 10 * time.Millisecond // a new address is probed at once, so its result must come later
+
+		// A new address is probed at once, so its result must come later.
+		w.slow[c[3].ID] = 10 * time.Millisecond
 		stop := w.start()
 		synctest.Sleep(time.Second)
 
