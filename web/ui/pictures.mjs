@@ -5,7 +5,6 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { chromium } from 'playwright-core'
 
-import { forms } from './stories/lib/forms.mjs'
 import { settled } from './stories/lib/places.mjs'
 import { Story } from './stories/lib/story.mjs'
 import { demo } from './stories/lib/world.mjs'
@@ -18,9 +17,9 @@ const browser = await chromium.launch({ executablePath, args: ['--no-sandbox', '
 const world = await demo()
 const s = new Story(browser, world, 'pictures', dir, { width: 1440, height: 900, scheme: 'light' })
 
-/** Saves a picture of a path. Its name gives the theme, and whether it is of a phone. */
+/** Saves a picture of a path. Its name gives the theme. */
 async function take(page, name, path, height, prepare) {
-  await page.setViewportSize({ width: name.includes('phone') ? 390 : 1440, height })
+  await page.setViewportSize({ width: 1440, height })
   await page.emulateMedia({ colorScheme: name.endsWith('dark') ? 'dark' : 'light' })
   await page.goto(path)
   await settled(s, page)
@@ -37,33 +36,14 @@ async function addReceiver() {
   await s.put('PUT', '/notifications/on-call', { name: 'on-call', webhook: { url } })
 }
 
-async function fillService(page) {
-  const f = forms(s, page)
-  await f.fill({ Hostname: 'shop.example.com', 'URL to check': 'http://shop.example.com:8000/healthz' })
-  await f.fill({ Address: '127.0.1.1', Region: 'us-east' }, f.group('Server 1'))
-  await f.fill({ Address: '127.0.2.1', Region: 'eu-central' }, f.group('Server 2'))
-  await page.getByRole('heading', { level: 1 }).click()
-}
-
 async function atRest(page) {
   const steer = { failover: [{ pool: 'web-eu-central' }, { pool: 'web-us-east' }] }
   await s.put('PUT', '/services/api.example.com', { name: 'api.example.com', ttl: 5, steer })
-  await s.put('PUT', '/queries', { sample: '1/1', for: '10m' })
   const changes = [{ putObject: { service: { name: 'www.example.com', ttl: 5, steer } } }]
   const { body: draft } = await s.put('POST', '/drafts', { title: 'Serve www from Europe first', changes })
 
-  await take(
-    page,
-    'what-if-dark',
-    '/what-if?name=www.example.com&client=country/DE&assume=down:region/eu-central',
-    1400,
-  )
-  await take(page, 'service-light', '/services/www.example.com', 1680)
   await take(page, 'draft-light', `/changes/drafts/${draft.id}`, 900)
-  await take(page, 'service-form-light', '/new/service', 800, () => fillService(page))
   await take(page, 'records-light', '/zones/example.com', 760)
-  await take(page, 'cluster-light', '/cluster', 680)
-  await take(page, 'queries-light', '/queries', 800)
   await take(page, 'drain-light', '/?drain=region/us-east', 860, () => s.field(page, 'Reason').fill('new switches'))
   await s.put('DELETE', `/drafts/${draft.id}`)
 }
@@ -72,7 +52,6 @@ async function inADrill(page) {
   const { body: drill } = await s.put('POST', '/drills', { outage: ['region/us-east'], hold: '15s', rto: '30s' })
 
   await take(page, 'drill-dark', `/drills/${drill.id}`, 860)
-  await take(page, 'drill-phone-light', `/drills/${drill.id}`, 844)
   await take(page, 'report-light', `/drills/${drill.id}`, 680, () =>
     page.getByRole('link', { name: 'View report' }).click({ timeout: 60_000 }),
   )
