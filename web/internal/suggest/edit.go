@@ -186,12 +186,30 @@ func (ed *editor) validate() {
 			}
 		}
 
-		if p.Missing() != "" {
-			ed.problems.Add("", "%s refers to %s, which would be gone; edit or delete %[1]s first", object, p.Missing())
-		} else {
+		switch missing := p.Missing(); {
+		case missing == "":
 			ed.problems.Add("", "%s would not be valid: %s", object, p.Message)
+		case ed.isOnlyEmptied(missing):
+			ed.problems.Add("", "%s refers to %s, which would have no servers; edit or delete %[1]s first", object, missing)
+		default:
+			ed.problems.Add("", "%s refers to %s, which would be gone; edit or delete %[1]s first", object, missing)
 		}
 	}
+}
+
+// isOnlyEmptied reports whether a target that the configuration misses after the edit has only lost its servers.
+func (ed *editor) isOnlyEmptied(id string) bool {
+	kind, name, _ := strings.Cut(id, "/")
+	switch kind {
+	case policy.TargetRegion:
+		return ed.next.Regions.Has(name)
+	case policy.TargetPool:
+		return ed.next.Pools.Has(name)
+	case policy.TargetProvider, policy.TargetAZ, policy.TargetLabel:
+		return true
+	}
+
+	return false
 }
 
 // refuseOpen refuses an edit whose meaning the configuration leaves open. what says what to edit instead.

@@ -234,7 +234,8 @@ func TestEditRefusals(t *testing.T) {
 		{"updateService www check=tcp://:1", "monitors: [{name: web, icmp: {}}]", "cannot describe"},
 		{"updateService www ttl=100000", "", "the limit is 86400"},
 		{"deleteService www", owned, "managed by asg"},
-		{"deleteService www", "safetyRules: [{name: r, neverTogether: [pool/www-eu, pool/api-us]}]", "safety-rule/r refers to pool/www-eu"},
+		{"deleteService www", "safetyRules: [{name: r, neverTogether: [pool/www-eu, pool/api-us]}]", "safety-rule/r refers to pool/www-eu, which would be gone"},
+		{"deleteService www", "safetyRules: [{name: r, neverTogether: [region/eu, pool/api-us]}]", "refers to region/eu, which would have no servers"},
 	} {
 		r := newRig(t, c.document)
 		r.want(r.call("POST /suggestions/edit", "application/json", encode(outline(c.line))).Body.String(), "status:422", c.want)
