@@ -126,7 +126,8 @@ func checkRekey(state *policy.State, cluster policy.ClusterStatus) error {
 
 	var silent []string
 	for _, m := range rekeyMembers(state, cluster) {
-		if m.Silent && m.Role == "voter" {
+		member, _ := state.Members.Get(m.Id)
+		if m.Silent && member.Voter && !member.Agent && !member.Edge {
 			silent = append(silent, m.Node)
 		}
 	}

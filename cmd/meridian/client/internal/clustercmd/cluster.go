@@ -278,7 +278,7 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus, allEdges bool) {
 
 		if !m.Reachable {
 			reach = "no"
-		} else if role != "agent" {
+		} else if !m.Agent {
 			applied = strconv.FormatUint(m.Applied, 10)
 			published = strconv.FormatUint(m.Published.Index, 10)
 		}
