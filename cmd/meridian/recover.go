@@ -26,7 +26,7 @@ nodes is permanently lost, or when all have stopped at a change that they cannot
   1. Pick the node with the latest changes and stop it.
   2. Run meridian recover on that machine, and on no other.
   3. Start the node. It serves DNS as before and accepts changes again.
-  4. Add replacement nodes with meridian join, or with cluster.join and the cluster's token.
+  4. Add replacement nodes with meridian join, or with cluster.join and a join token.
      Surviving nodes, and nodes that return with their old data, rejoin automatically.
 
 Recent changes that reached only the lost nodes are gone. The command shows what this node

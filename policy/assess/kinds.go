@@ -82,7 +82,7 @@ const (
 	AddressUnverified Code = "address-unverified"
 	// PrivateAddress means that a flattened hostname puts a private or loopback address in public answers.
 	PrivateAddress Code = "private-address"
-	// Bypassed means that a monitor's `host` no longer leads to its service, or that a zone with services is no longer
+	// Bypassed means that a monitor's `host` no longer leads to its service, or a zone with services is no longer
 	// delegated to the nodes. Automatic failovers and drains do not move those clients.
 	Bypassed Code = "bypassed"
 	// NameserverMoved means that a nameserver's records have the former address of a node.

@@ -25,7 +25,7 @@ and for how long some of its clients were sent to servers that had failed.
 
 These are the probes' findings, merged from the records of all nodes. Time that no node
 recorded is never counted as up. -o json has the figures of each day.`,
-		Example:           "  meridian availability www.example.com\n  meridian availability www.example.com --over 30d\n  meridian availability www.example.com --month 2026-01",
+		Example:           "  meridian availability www.example.com\n  meridian availability www.example.com --over 30d\n  meridian availability www.example.com --month $(date -u +%Y-%m)",
 		Args:              cli.ExactlyOneArg("SERVICE", "such as www.example.com"),
 		ValidArgsFunction: cli.CompleteArgs(g, kindNames("services")),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -37,7 +37,7 @@ recorded is never counted as up. -o json has the figures of each day.`,
 	}
 
 	c.Flags().StringVar(&params.Over, "over", "90d", "how far back to look from now")
-	c.Flags().StringVar(&params.Month, "month", "", "a calendar month in UTC, such as 2026-01")
+	c.Flags().StringVar(&params.Month, "month", "", "a calendar month in UTC, as YYYY-MM")
 	return c
 }
 
