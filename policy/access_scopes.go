@@ -78,7 +78,7 @@ func parseScope(level int, text string) (s scope, err error) {
 	}
 
 	switch {
-	case kind == "zone" || kind == "service":
+	case kind == "zone" || kind == TargetService:
 		if s.matchAll {
 			return s, nil
 		}
@@ -87,7 +87,7 @@ func parseScope(level int, text string) (s scope, err error) {
 		if s.name, err = dnszone.ParseName(rest); err != nil || rest == "" || strings.Contains(rest, "*") {
 			return s, apierr.Errorf(apierr.Invalid, "scope %q does not name a %s; use %s/www.example.com, %s/*.example.com for its subdomains, or %s/*", text, kind, kind, kind, kind)
 		}
-	case kind == "region" || kind == "pool" || (kind == "secret" && level >= feature.Grants) || (kind == "monitor" && level >= feature.MonitorScopes):
+	case kind == TargetRegion || kind == TargetPool || (kind == "secret" && level >= feature.Grants) || (kind == "monitor" && level >= feature.MonitorScopes):
 		if s.matchAll {
 			return s, nil
 		}
@@ -138,19 +138,19 @@ func (l Scopes) Allow(s *State, object string) bool {
 
 	kind, name, _ := strings.Cut(object, "/")
 	switch kind {
-	case "az":
+	case TargetAZ:
 		region, _, _ := strings.Cut(name, "/")
-		return l.matches("region", region)
-	case "endpoint":
+		return l.matches(TargetRegion, region)
+	case TargetEndpoint:
 		pool, endpoint, _ := strings.Cut(name, "/")
-		if l.matches("pool", pool) {
+		if l.matches(TargetPool, pool) {
 			return true
 		}
 
 		o, ok := s.Pools.Get(pool)
 		for i := range o.Spec.Endpoints {
 			if e := &o.Spec.Endpoints[i]; ok && e.Name == endpoint {
-				return l.matches("region", e.RegionOr(&o.Spec))
+				return l.matches(TargetRegion, e.RegionOr(&o.Spec))
 			}
 		}
 		return false

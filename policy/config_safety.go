@@ -79,7 +79,7 @@ type AtMost struct {
 // OfOrRegion returns Of, or "region" if it is unset.
 func (a *AtMost) OfOrRegion() string {
 	if a.Of == "" {
-		return "region"
+		return TargetRegion
 	}
 	return a.Of
 }
@@ -262,7 +262,7 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 			p.Add(at+"/atMost/drained", `the number drained at once must be at least 1, not %d; to block all drains, use a gate instead: name a switch in the rule's "gate" key and leave that switch off`, a.Drained)
 		}
 		if a.Of != "" {
-			validate.OneOf(p, at+"/atMost/of", "of", a.Of, "region", "provider", "az", "pool")
+			validate.OneOf(p, at+"/atMost/of", "of", a.Of, TargetRegion, TargetProvider, TargetAZ, TargetPool)
 		}
 	}
 

@@ -49,7 +49,7 @@ func (s *State) ActiveControls(service string) ActiveControls {
 		if !c.Active() && c.Phase != Imminent {
 			continue
 		}
-		if t := c.Selection(); t.Kind != "service" || t.Name == service {
+		if t := c.Selection(); t.Kind != TargetService || t.Name == service {
 			f.list = append(f.list, targetedControl{c, t})
 		}
 	}
@@ -60,7 +60,7 @@ func (s *State) ActiveControls(service string) ActiveControls {
 
 // WithoutServiceForceDowns returns a copy of f without the force-downs that target the service itself.
 func (f ActiveControls) WithoutServiceForceDowns() ActiveControls {
-	f.list = slices.DeleteFunc(slices.Clone(f.list), func(c targetedControl) bool { return c.Action == ForceDown && c.target.Kind == "service" })
+	f.list = slices.DeleteFunc(slices.Clone(f.list), func(c targetedControl) bool { return c.Action == ForceDown && c.target.Kind == TargetService })
 	return f
 }
 
@@ -103,7 +103,7 @@ func (f ActiveControls) combine(pool *Pool, e *Endpoint, visit func(c *Control, 
 	forceUp, share := "", "" // IDs of the first force-up, and of the first share that has finished ramping
 	for i := range f.list {
 		c := f.list[i].Control
-		if t := f.list[i].target; (t.Kind != "service" && !t.Covers(region, pool, e)) || c.Outage.Awaits(pool, e) {
+		if t := f.list[i].target; (t.Kind != TargetService && !t.Covers(region, pool, e)) || c.Outage.Awaits(pool, e) {
 			continue
 		}
 		if !c.Active() {
@@ -180,7 +180,7 @@ func (s *State) ControlOverlaps() map[string]ControlOverlap {
 	for id, c := range s.Controls.All {
 		found[id] = &ControlOverlap{}
 		t := c.Selection()
-		if t.Kind == "service" {
+		if t.Kind == TargetService {
 			own[t.Name] = true
 		}
 
@@ -225,7 +225,7 @@ func (s *State) collectOverlaps(found map[string]*ControlOverlap, service string
 			e := &o.Spec.Endpoints[i]
 			f.combine(&o.Spec, e, func(c *Control, by string) {
 				r := found[c.ID]
-				if t, _ := ParseTarget(c.Target); (t.Kind == "service") == (service != "") { // the other controls were counted in the pass without a service
+				if t, _ := ParseTarget(c.Target); (t.Kind == TargetService) == (service != "") { // the other controls were counted in the pass without a service
 					r.addEndpoint(s, &o.Spec, e, by)
 				}
 				if other := found[by]; other != nil {

@@ -323,14 +323,14 @@ func (s *State) loadCondition(text, id, bound string) (problem message.Text, err
 	var load float64
 	var known, exists bool
 	switch t, _ := ParseNamedTarget(id); t.Kind {
-	case "pool":
+	case TargetPool:
 		o, ok := s.Pools.Get(t.Name)
 		exists = ok
 		if ok {
 			capacity = o.Spec.Capacity
 			load, known = s.PoolLoad(&o.Spec)
 		}
-	case "region":
+	case TargetRegion:
 		r := s.Region(t.Name)
 		exists = r != nil
 		if exists {
@@ -365,7 +365,7 @@ func (s *State) latencyCondition(text, id, bound string) (problem message.Text, 
 
 	t, _ := ParseNamedTarget(id)
 	switch {
-	case t.Kind != "region":
+	case t.Kind != TargetRegion:
 		return problem, apierr.Errorf(apierr.Invalid, "%q is not a valid condition: latency is measured only for regions; use latency:region/NAME>250ms", text)
 	case s.Region(t.Name) == nil:
 		return problem, apierr.Errorf(apierr.NotFound, "there is no %s", id)

@@ -52,7 +52,7 @@ func checkSidecarScopes(level int, scopes Scopes) error {
 			if err := apierr.CheckLabel(name); err != nil {
 				p.Add("/scopes", "scope %q does not name a fleet: %v", text, err)
 			}
-		case kind == "pool" || kind == "region" || kind == "secret":
+		case kind == TargetPool || kind == TargetRegion || kind == "secret":
 			if _, err := parseScope(level, text); err != nil {
 				p.Add("/scopes", "%v", err)
 			}
@@ -63,7 +63,7 @@ func checkSidecarScopes(level int, scopes Scopes) error {
 		}
 	}
 
-	switch places := count["pool"] + count["region"]; {
+	switch places := count[TargetPool] + count[TargetRegion]; {
 	case len(p) > 0:
 	case places == 0:
 		p.Add("/scopes", "the role %s needs a scope: region/NAME or region/* for servers that are configured already, or pool/NAME to let them register too", RoleSidecar)

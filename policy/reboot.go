@@ -17,7 +17,7 @@ const rebootScope = "reboot/"
 // grantsReboot reports whether the scopes have "reboot/POOL" for a pool.
 func (l Scopes) grantsReboot(pool string) bool {
 	for _, scope := range l {
-		if pattern, ok := strings.CutPrefix(scope, rebootScope); ok && (Scopes{"pool/" + pattern}).matches("pool", pool) {
+		if pattern, ok := strings.CutPrefix(scope, rebootScope); ok && (Scopes{"pool/" + pattern}).matches(TargetPool, pool) {
 			return true
 		}
 	}

@@ -35,7 +35,7 @@ func (d *EmptiedDrain) AwaitsMachine() bool {
 // TargetsServer reports whether the control's target is one endpoint or address.
 func (c *Control) TargetsServer() bool {
 	t, _ := ParseTarget(c.Target)
-	return t.Kind == "endpoint" || t.Kind == "address"
+	return t.Kind == TargetEndpoint || t.Kind == TargetAddress
 }
 
 // usesRemoveAfter reports whether any endpoint of the pool has removeAfter.

@@ -32,7 +32,7 @@ func (s *State) HostsOf(endpoints []string) map[string][]string {
 
 	hosts := make(map[string][]string, len(endpoints))
 	for name := range pools {
-		for pool, e := range s.CoveredEndpoints(Target{Kind: "pool", Name: name}) {
+		for pool, e := range s.CoveredEndpoints(Target{Kind: TargetPool, Name: name}) {
 			id := EndpointID(pool.Name, e.Name)
 			if !wanted[id] {
 				continue

@@ -239,9 +239,9 @@ func (s *State) WindowOf(c Control, index uint64) WindowQuery {
 
 	q.Index, q.By = max(index, c.Moved), []string{"control/" + c.ID}
 	switch t.Kind {
-	case "service":
+	case TargetService:
 		q.Services = []string{t.Name}
-	case "address":
+	case TargetAddress:
 		q.Hosts = []string{t.Name}
 	}
 

@@ -52,7 +52,7 @@ func (s *State) TailOf(c Control) (tail.Query, bool) {
 	if t.Kind == "" || !c.empties() {
 		return tail.Query{}, false
 	}
-	if t.Kind == "service" { // the endpoints' logs include other services
+	if t.Kind == TargetService { // the endpoints' logs include other services
 		since := s.controlsBefore(c.Since()).outSince(func(other Target) bool { return other == t })
 		return tail.Query{Start: cmp.Or(since, c.Since()/int64(time.Second)), Endpoints: []tail.Endpoint{{ID: c.Target, Loads: []string{c.Target}}}}, true
 	}
@@ -144,7 +144,7 @@ func ObservableName(text string) string {
 
 // EndpointsNamed iterates over the endpoints that have the given result of [ObservableName].
 func (s *State) EndpointsNamed(name string) iter.Seq2[*Pool, *Endpoint] {
-	if t, err := ParseTarget(name); err == nil && t.Kind == "endpoint" {
+	if t, err := ParseTarget(name); err == nil && t.Kind == TargetEndpoint {
 		return s.CoveredEndpoints(t)
 	}
 

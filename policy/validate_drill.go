@@ -193,7 +193,7 @@ func (v *planValidator) validateTargets(at string, list []string) {
 			v.p.Add(where, "%v", err)
 		case seen[id]:
 			v.p.Add(where, "%s is listed more than once", id)
-		case t.Kind == "service":
+		case t.Kind == TargetService:
 			v.p.Add(where, "a drill cannot take out a whole service (%s), because its clients would have nowhere to go; target a part of it, such as pool/NAME", id)
 		case !v.c.hasEndpointIn(t):
 			v.p.AddMissing(id, where, "there is no endpoint in %s", id)

@@ -52,7 +52,7 @@ func downUnderDrains(state *policy.State, pools []string) map[string][]string {
 	down := map[string][]string{}
 	controls := state.ActiveControls("")
 	for _, name := range pools {
-		for pool, e := range state.CoveredEndpoints(policy.Target{Kind: "pool", Name: name}) {
+		for pool, e := range state.CoveredEndpoints(policy.Target{Kind: policy.TargetPool, Name: name}) {
 			for _, c := range controls.Removing(pool, e) {
 				if c.Action == policy.Drain && c.Phase == policy.InForce && !c.GivesWay() && state.Health(pool, e, nil).Status == policy.Down {
 					down[c.ID] = append(down[c.ID], policy.EndpointID(pool.Name, e.Name))

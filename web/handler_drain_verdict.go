@@ -126,7 +126,7 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 	} else if v.ExpiresAt != 0 {
 		facts.Notes = append(facts.Notes, "clients return at "+expiryText(v)+", when the drain expires")
 	}
-	if strings.HasPrefix(v.Target, "service/") {
+	if policy.TargetKind(v.Target) == policy.TargetService {
 		facts.AddLasting("other services may use the same servers")
 	}
 
@@ -188,7 +188,7 @@ func qualifyTail(t *api.Tail, q tail.Query, evidence *tail.Curve, facts tail.Fac
 // because it leaves the servers in use.
 func (s *server) twinsOf(state *policy.State, v policy.Control) policy.Twins {
 	t := v.Selection()
-	if t.Kind == "service" || !v.Removes() {
+	if t.Kind == policy.TargetService || !v.Removes() {
 		return policy.Twins{}
 	}
 	return state.TwinsWith(state.EndpointsOf(t), v.Escaped, s.endpointsByHost(state))
@@ -310,7 +310,7 @@ func (s *server) twinWarnings(state *policy.State, v policy.Control) []string {
 	switch {
 	case len(t.InUse) == 0:
 		return nil
-	case strings.HasPrefix(v.Target, "address/"):
+	case policy.TargetKind(v.Target) == policy.TargetAddress:
 		return []string{text + "; a drain covers only the pools that list its address, so drain the other address or the hostname too"}
 	default:
 		return []string{text + "; to take a server out of every pool, drain its address, and any flattened hostname that has it"}

@@ -16,7 +16,7 @@ func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]s
 	shared := map[string][]string{}
 	for _, c := range controls {
 		t := c.Selection()
-		if t.Kind == "service" || !c.Active() || c.KeptPercent() > 0 {
+		if t.Kind == policy.TargetService || !c.Active() || c.KeptPercent() > 0 {
 			continue
 		}
 		if _, unlisted := affectedTransferZones(s, c); len(unlisted) > 0 {

@@ -101,7 +101,7 @@ func (b Bypasses) At(s *policy.State, targets ...policy.Target) (texts []string)
 func UsesAny(s *policy.State, targets []policy.Target) func(id string) bool {
 	services, pools := map[string]bool{}, map[string]bool{}
 	for _, t := range targets {
-		if t.Kind == "service" {
+		if t.Kind == policy.TargetService {
 			services[t.Name] = true
 			continue
 		}

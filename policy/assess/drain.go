@@ -269,7 +269,7 @@ func (a *Assessment) hasLastIPv6(endpoints []string) bool {
 // because its clients have no other pool to go to.
 func Endpoints(s *policy.State, c *policy.Control) (ids []string) {
 	target := c.Selection()
-	if target.Kind == "service" || c.Action == policy.ForceUp {
+	if target.Kind == policy.TargetService || c.Action == policy.ForceUp {
 		return nil
 	}
 	return s.EndpointsOf(target)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -61,11 +62,11 @@ func (a *Assessment) runPlaceFinders() placeFindings {
 		for _, f := range a.run(k, k.findPlaces) {
 			found.keys = append(found.keys, fmt.Sprint(f.Code, " ", f.Target, " ", f.Planned))
 			switch object, name, _ := strings.Cut(f.Target, "/"); object {
-			case "endpoint":
+			case policy.TargetEndpoint:
 				found.endpoints[f.Target] = append(found.endpoints[f.Target], f)
-			case "pool":
+			case policy.TargetPool:
 				found.pools[name] = append(found.pools[name], f)
-			case "region":
+			case policy.TargetRegion:
 				found.regions[name] = append(found.regions[name], f)
 			}
 		}

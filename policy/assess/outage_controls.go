@@ -2,7 +2,6 @@ package assess
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -80,7 +79,7 @@ func works(m *steer.Member) bool {
 func (o *Outage) addRemoving(controls []*policy.Control, m *steer.Member) (switchedOff bool) {
 	for _, c := range controls {
 		o.Since = max(o.Since, c.Since())
-		if c.Action == policy.ForceDown && strings.HasPrefix(c.Target, "service/") {
+		if c.Action == policy.ForceDown && policy.TargetKind(c.Target) == policy.TargetService {
 			switchedOff = switchedOff || (works(m) && m.Drained == "")
 			continue
 		}

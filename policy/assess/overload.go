@@ -40,7 +40,7 @@ func (a *Assessment) eachLoad(visit func(target string, c *policy.Capacity, load
 	for target := range a.state.Loads.Refs { // often far fewer than the pools
 		kind, path, _ := strings.Cut(target, "/")
 		name, _, _ := strings.Cut(path, "/")
-		if (kind != "pool" && kind != "endpoint") || name == last {
+		if (kind != policy.TargetPool && kind != policy.TargetEndpoint) || name == last {
 			continue
 		}
 

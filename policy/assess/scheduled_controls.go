@@ -54,7 +54,7 @@ func isReplaced(s *policy.State, c *policy.Control) bool {
 
 // servicesUnder returns the sorted IDs of the services that a control on a target would affect.
 func servicesUnder(s *policy.State, t policy.Target) (ids []string) {
-	if t.Kind == "service" {
+	if t.Kind == policy.TargetService {
 		return []string{t.Name}
 	}
 

@@ -52,12 +52,12 @@ func (s Suspect) String() string {
 func (x *Suspects) Find(began time.Time, target string, services []string) Suspect {
 	q := search{x, began, services, map[uint64]suspect{}}
 	switch kind, name, _ := strings.Cut(target, "/"); kind {
-	case "pool", "endpoint":
+	case policy.TargetPool, policy.TargetEndpoint:
 		pool, endpoint, _ := strings.Cut(name, "/")
 		q.addPool(pool, endpoint)
-	case "region":
+	case policy.TargetRegion:
 		q.addRegion(name)
-	case "service", "":
+	case policy.TargetService, "":
 		for _, id := range services {
 			q.addService(id)
 		}

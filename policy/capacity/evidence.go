@@ -108,7 +108,7 @@ func (m *Model) currentLoads(loads Loads) siteLoads {
 
 	services := int64(math.MaxInt64)
 	for target := range loads {
-		if strings.HasPrefix(target, "service/") {
+		if policy.TargetKind(target) == policy.TargetService {
 			at, _ := reportedAt(target)
 			services = min(services, at)
 		}

@@ -282,7 +282,7 @@ func ReportedLoad(s *policy.State, target string, loads Loads) (load float64, ok
 	counted := map[string]bool{}
 	for pool, e := range s.CoveredEndpoints(t) {
 		id := "pool/" + pool.Name
-		if _, whole := loads[id]; !whole || (t.Kind == "region" && pool.Region != t.Name) {
+		if _, whole := loads[id]; !whole || (t.Kind == policy.TargetRegion && pool.Region != t.Name) {
 			id = policy.EndpointID(pool.Name, e.Name)
 		}
 		if v, reported := loads[id]; reported && !counted[id] {

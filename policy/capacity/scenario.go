@@ -45,7 +45,7 @@ type poolKey struct{ service, pool string }
 func NewWorld(s *policy.State, inputs steer.PoolInputs, compiled func(name string) *steer.Pool) *World {
 	w := &World{state: s, inputs: inputs, ownControls: map[string]bool{}, pools: newPoolCache(s)}
 	for _, c := range s.Controls.All {
-		if t, err := policy.ParseTarget(c.Target); err == nil && t.Kind == "service" {
+		if t, err := policy.ParseTarget(c.Target); err == nil && t.Kind == policy.TargetService {
 			w.ownControls[t.Name] = true
 		}
 	}

@@ -174,7 +174,7 @@ func (b *PutControl) validate(reason string) error {
 		return apierr.Errorf(apierr.Invalid, "the key \"share\" applies only to the share action, not to %s", b.Action)
 	case b.Share != nil && (*b.Share < 0 || *b.Share > 100):
 		return apierr.Errorf(apierr.Invalid, "share must be between 0 and 100 percent, not %d; it is the percentage of its usual clients that the target keeps", *b.Share)
-	case b.Action == policy.Share && t.Kind == "service":
+	case b.Action == policy.Share && t.Kind == policy.TargetService:
 		return apierr.Errorf(apierr.Invalid, "cannot set a share on a whole service, because its clients have nowhere else to go (a share sends some of a target's clients elsewhere); set it on a region, pool or endpoint")
 	case b.GiveWay && b.Action != policy.Drain:
 		return apierr.Errorf(apierr.Invalid, "remove giveWay from this %s, because only a drain can give way: the option lets a drained target keep serving when nothing else is available", b.Action)
@@ -317,7 +317,7 @@ func isUnknownForm(s *policy.State, target string) bool {
 	if policy.TargetHostname(target) != "" {
 		return s.Feature < feature.HostnameDrains
 	}
-	return s.Feature < feature.Evidence && strings.HasPrefix(target, "address/")
+	return s.Feature < feature.Evidence && policy.TargetKind(target) == policy.TargetAddress
 }
 
 // checkTargetExists rejects a target that covers no endpoint. The error lists some targets that do exist.
@@ -338,24 +338,24 @@ func (tx *txn) checkTargetExists(target string) error {
 
 	var known []string
 	switch t.Kind {
-	case "region":
+	case policy.TargetRegion:
 		if tx.Regions.Has(t.Name) {
 			return apierr.Errorf(apierr.NotFound, "%s has no endpoints, so there is nothing to drain or override", target)
 		}
 		for n := range tx.Regions.All {
 			known = append(known, "region/"+n)
 		}
-	case "pool", "endpoint":
+	case policy.TargetPool, policy.TargetEndpoint:
 		for n := range tx.Pools.All {
 			known = append(known, "pool/"+n)
 		}
-	case "service":
+	case policy.TargetService:
 		for n := range tx.Services.All {
 			known = append(known, "service/"+n)
 		}
-	case "label":
+	case policy.TargetLabel:
 		known = tx.labelTargets()
-	case "address":
+	case policy.TargetAddress:
 		if ids := tx.EndpointsByHost()[t.Name]; len(ids) > 0 && tx.Feature >= feature.FlattenedHints {
 			host := wording.ServersOf(tx.State).Of(ids[0]).Address
 			return apierr.Errorf(apierr.NotFound, "only a flattened hostname has the address %s, and an address does not cover that; name the hostname instead: address/%s", t.Name, host)

@@ -3,7 +3,6 @@ package change
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -31,7 +30,7 @@ func (tx *txn) newcomers(before *policy.State) (list []renames.Placed) {
 	for _, name := range slices.Compact(pools) {
 		was, _ := before.Pools.Get(name)
 		earlier := endpointsByName(&was.Spec)
-		for pool, e := range tx.CoveredEndpoints(policy.Target{Kind: "pool", Name: name}) {
+		for pool, e := range tx.CoveredEndpoints(policy.Target{Kind: policy.TargetPool, Name: name}) {
 			p := renames.Placed{Region: tx.Region(e.RegionOr(pool)), Pool: pool, Endpoint: e}
 			if old := earlier[e.Name]; old == nil || !slices.Equal(old.Addrs(), e.Addrs()) || p.ID() == tx.registered {
 				list = append(list, p)
@@ -131,7 +130,9 @@ func (tx *txn) isMachineOf(c *policy.Control, p renames.Placed) bool {
 }
 
 // targetsAddress reports whether a control's main target is an address or a hostname.
-func targetsAddress(c *policy.Control) bool { return strings.HasPrefix(c.Target, "address/") }
+func targetsAddress(c *policy.Control) bool {
+	return policy.TargetKind(c.Target) == policy.TargetAddress
+}
 
 // cover stores a control with a target for its machine, which has another name or address now.
 func (tx *txn) cover(c *policy.Control, p renames.Placed) {

@@ -227,7 +227,7 @@ func (tx *txn) loadTarget(id string) (string, error) {
 
 	if !tx.IDs.Has(id) {
 		kind, _, _ := strings.Cut(id, "/")
-		return "", message.Errorf("there is no %s; list them with meridian get %ss", id, strings.Replace(kind, "endpoint", "pool", 1))
+		return "", message.Errorf("there is no %s; list them with meridian get %ss", id, strings.Replace(kind, policy.TargetEndpoint, policy.TargetPool, 1))
 	}
 	return id, nil
 }

@@ -123,7 +123,7 @@ func (tx *txn) findReplaced(before *policy.State, newcomers []renames.Placed) {
 	}
 
 	for _, name := range slices.Sorted(slices.Values(tx.Pools.Touched(before.Pools))) {
-		for pool, e := range before.CoveredEndpoints(policy.Target{Kind: "pool", Name: name}) {
+		for pool, e := range before.CoveredEndpoints(policy.Target{Kind: policy.TargetPool, Name: name}) {
 			old := renames.Placed{Region: before.Region(e.RegionOr(pool)), Pool: pool, Endpoint: e}
 			if e.RemoveAfter == 0 || len(e.Addrs()) == 0 {
 				continue
@@ -198,7 +198,7 @@ func (tx *txn) noteRevivals(pools []string) {
 	}
 
 	for _, name := range pools {
-		for pool, e := range tx.CoveredEndpoints(policy.Target{Kind: "pool", Name: name}) {
+		for pool, e := range tx.CoveredEndpoints(policy.Target{Kind: policy.TargetPool, Name: name}) {
 			wasGone := e.RemoveAfter != 0 && tx.base.HasBeenDown(pool, e, e.RemoveAfter, tx.Clock)
 			if !wasGone || tx.HealthOfChecks(pool, e, nil).Status == policy.Down {
 				continue

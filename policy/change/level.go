@@ -100,7 +100,7 @@ func CheckProposal(s *policy.State, b Body) error {
 	if r, ok := bodyValue(b).(Restore); ok && r.SkipAccess {
 		what, level = "leaving out tokens and users on a new cluster", feature.AgentTokens
 	}
-	if c, ok := bodyValue(b).(PutControl); ok && strings.HasPrefix(c.Target, "address/") {
+	if c, ok := bodyValue(b).(PutControl); ok && policy.TargetKind(c.Target) == policy.TargetAddress {
 		what, level = "a control on an address", feature.Evidence
 		if policy.TargetHostname(c.Target) != "" {
 			what, level = "draining a server by its hostname", feature.HostnameDrains

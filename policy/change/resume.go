@@ -62,7 +62,7 @@ func (b ResumeEndpoint) apply(tx *txn) error {
 // findEndpoint returns the endpoint with the given ID, and its pool. If there is none, the error lists some that exist.
 func (tx *txn) findEndpoint(id string) (*policy.Pool, *policy.Endpoint, error) {
 	t, err := policy.ParseTarget(id)
-	if err != nil || t.Kind != "endpoint" {
+	if err != nil || t.Kind != policy.TargetEndpoint {
 		return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an endpoint; write endpoint/POOL/NAME", id)
 	}
 

@@ -24,7 +24,7 @@ func (tx *txn) followSources(before *policy.State) {
 
 	successors := map[string][]string{}
 	for id, c := range tx.Controls.Refs {
-		if old := before.Controls.Ref(id); old != nil && c.Removes() && !strings.HasPrefix(c.Target, "service/") {
+		if old := before.Controls.Ref(id); old != nil && c.Removes() && policy.TargetKind(c.Target) != policy.TargetService {
 			addSuccessors(successors, moves, measuredTargets(before, old), measuredTargets(tx.State, c))
 		}
 	}

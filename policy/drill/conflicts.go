@@ -29,7 +29,7 @@ func operatorConflict(s *policy.State, p *policy.DrillPlan) message.Text {
 
 		covered := coveredBy(s, c)
 		whole := slices.ContainsFunc(wholes(), func(target map[string]bool) bool { return within(target, covered) })
-		if whole && (c.Selection().Kind != "service" || len(AffectedServices(s, p)) == 1) {
+		if whole && (c.Selection().Kind != policy.TargetService || len(AffectedServices(s, p)) == 1) {
 			return message.Coded(CodeControl, "%s has a %s on %s, which covers a whole target of the drill; see meridian get controls", c.Actor, c.Action, c.Target)
 		}
 	}
@@ -48,7 +48,7 @@ func noConflictText(s *policy.State) message.Text {
 // keepsUp reports whether a force-up has an effect on any of the endpoints.
 func keepsUp(s *policy.State, c *policy.Control, endpoints map[string]bool) bool {
 	service := ""
-	if t := c.Selection(); t.Kind == "service" {
+	if t := c.Selection(); t.Kind == policy.TargetService {
 		service = t.Name
 	}
 

@@ -112,7 +112,7 @@ func startsStandby(s *policy.State, r *policy.Drill) bool {
 func lacksStandby(s *policy.State, p *policy.DrillPlan) bool {
 	affected := affectedEndpoints(s, p)
 	return slices.ContainsFunc(AffectedServices(s, p), func(id string) bool {
-		for pool, e := range s.CoveredEndpoints(policy.Target{Kind: "service", Name: id}) {
+		for pool, e := range s.CoveredEndpoints(policy.Target{Kind: policy.TargetService, Name: id}) {
 			if v := (endpoint{pool, e}); !affected[v.id()] && v.up(s) {
 				return false
 			}

@@ -29,7 +29,7 @@ func RealReport(s *policy.State, r *policy.Drill, v policy.EvacuationReport) pol
 // deadServices returns those of a plan's services whose servers are all down or drained.
 func deadServices(s *policy.State, p *policy.DrillPlan) []string {
 	out := outFunc(s)
-	return slices.DeleteFunc(AffectedServices(s, p), func(id string) bool { return !out(policy.Target{Kind: "service", Name: id}) })
+	return slices.DeleteFunc(AffectedServices(s, p), func(id string) bool { return !out(policy.Target{Kind: policy.TargetService, Name: id}) })
 }
 
 // WithoutLostNodes returns a finished run and the nodes' departures as if the unreachable nodes that it has given up were

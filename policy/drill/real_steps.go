@@ -148,7 +148,7 @@ func (rn *runner) isOverdue(st *policy.DrillStepRun, ramp *policy.Ramp) bool {
 // them back.
 func isGone(s *policy.State, target string) bool {
 	kind, name, _ := strings.Cut(target, "/")
-	if (kind == "region" && s.Regions.Has(name)) || (kind == "pool" && s.Pools.Has(name)) {
+	if (kind == policy.TargetRegion && s.Regions.Has(name)) || (kind == policy.TargetPool && s.Pools.Has(name)) {
 		return false
 	}
 	return len(endpointsIn(s, target)) == 0

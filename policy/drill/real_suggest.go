@@ -84,14 +84,14 @@ func (g *Suggester) Advise(target string, services []string, told string) (plan,
 		return "", ""
 	}
 	if err != nil {
-		t = policy.Target{Kind: "service", Name: services[0]}
+		t = policy.Target{Kind: policy.TargetService, Name: services[0]}
 	}
 
 	sites := failedSites(g.s, t)
 	var best candidate
 	var bestRank []int64
 	for _, c := range g.plans {
-		if rank := c.rank(sites, t.Kind == "service", g.hasRun(c, sites)); slices.Compare(rank, bestRank) > 0 {
+		if rank := c.rank(sites, t.Kind == policy.TargetService, g.hasRun(c, sites)); slices.Compare(rank, bestRank) > 0 {
 			best, bestRank = c, rank
 		}
 	}
@@ -156,7 +156,7 @@ func failedSites(s *policy.State, t policy.Target) (list []site) {
 		}
 
 		seen[key] = true
-		if at, ok := siteFailure(s, pool, key[1], t.Kind != "endpoint" && t.Kind != "address"); ok {
+		if at, ok := siteFailure(s, pool, key[1], t.Kind != policy.TargetEndpoint && t.Kind != policy.TargetAddress); ok {
 			list = append(list, at)
 		}
 	}

@@ -103,7 +103,7 @@ func downWhen(s *policy.State, id string) units.Percent {
 	if err != nil {
 		return 0
 	}
-	if t.Kind == "provider" {
+	if t.Kind == policy.TargetProvider {
 		o, _ := s.Providers.Get(t.Name)
 		return o.Spec.DownWhen
 	}
@@ -112,7 +112,7 @@ func downWhen(s *policy.State, id string) units.Percent {
 	switch {
 	case r == nil || r.DownWhen == nil:
 		return 0
-	case t.Kind == "az":
+	case t.Kind == policy.TargetAZ:
 		return r.DownWhen.AZ
 	}
 	return r.DownWhen.Region

@@ -30,7 +30,7 @@ func Vanished(s *policy.State, pool *policy.Pool) map[string]bool {
 		}
 
 		t := c.Selection()
-		wholePool := t.Kind == "service" && usesPool(s, t.Name, pool.Name)
+		wholePool := t.Kind == policy.TargetService && usesPool(s, t.Name, pool.Name)
 		for i := range pool.Endpoints {
 			e := &pool.Endpoints[i]
 			if down[e.Name] && (wholePool || t.Covers(s.Region(e.RegionOr(pool)), pool, e)) && !drainsItself(s, c, pool, e) {

@@ -34,13 +34,13 @@ func (ck checker) takesFrom() func(*policy.Service) bool {
 
 	targets := ck.tightenedTargets()
 	return func(svc *policy.Service) bool {
-		if services[svc.ID()] || slices.Contains(targets, policy.Target{Kind: "service", Name: svc.ID()}) {
+		if services[svc.ID()] || slices.Contains(targets, policy.Target{Kind: policy.TargetService, Name: svc.ID()}) {
 			return true
 		}
 
 		for pool, e := range endpointsOf(is, svc) {
 			covers := func(t policy.Target) bool {
-				return t.Kind != "service" && t.Covers(is.Region(e.RegionOr(pool)), pool, e)
+				return t.Kind != policy.TargetService && t.Covers(is.Region(e.RegionOr(pool)), pool, e)
 			}
 			if pools[pool.Name] || slices.ContainsFunc(targets, covers) {
 				return true

@@ -55,7 +55,7 @@ func findOutages(s *policy.State, down map[string]bool) (list []Outage) {
 
 	own := map[string]bool{}
 	for _, c := range s.Controls.Refs {
-		if t, _ := policy.ParseTarget(c.Target); t.Kind == "service" {
+		if t, _ := policy.ParseTarget(c.Target); t.Kind == policy.TargetService {
 			own[t.Name] = true
 		}
 	}

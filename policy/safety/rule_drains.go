@@ -193,14 +193,14 @@ func (s stateView) domainOf(kind string, p *policy.Pool, e *policy.Endpoint) str
 	name := e.RegionOr(p)
 	region := s.Region(name)
 	switch {
-	case kind == "pool":
+	case kind == policy.TargetPool:
 		return "pool/" + p.Name
 	case name == "":
-	case kind == "region":
+	case kind == policy.TargetRegion:
 		return "region/" + name
-	case kind == "provider" && region != nil && region.Provider != "":
+	case kind == policy.TargetProvider && region != nil && region.Provider != "":
 		return "provider/" + region.Provider
-	case kind == "az" && e.AZ != "":
+	case kind == policy.TargetAZ && e.AZ != "":
 		return "az/" + name + "/" + e.AZ
 	}
 

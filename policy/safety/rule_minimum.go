@@ -62,8 +62,8 @@ type placeCount struct {
 // placeCounts returns the counts of the regions and of the providers.
 func placeCounts(want *policy.AtLeast, left steer.Coverage) [2]placeCount {
 	return [2]placeCount{
-		{kind: "region", preposition: "in", want: want.Regions, left: left.Regions},
-		{kind: "provider", preposition: "at", want: want.Providers, left: left.Providers},
+		{kind: policy.TargetRegion, preposition: "in", want: want.Regions, left: left.Regions},
+		{kind: policy.TargetProvider, preposition: "at", want: want.Providers, left: left.Providers},
 	}
 }
 

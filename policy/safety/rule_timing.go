@@ -175,7 +175,7 @@ func targetOverlaps(s *policy.State, t policy.Target, svc *policy.Service, other
 		return true
 	}
 
-	if t.Kind == "service" { // covers no other service's endpoints
+	if t.Kind == policy.TargetService { // covers no other service's endpoints
 		o, ok := s.Services.Get(t.Name)
 		if !ok || (svc != nil && svc.ID() != t.Name) {
 			return false
@@ -194,7 +194,7 @@ func targetOverlaps(s *policy.State, t policy.Target, svc *policy.Service, other
 		for i := range pool.Endpoints {
 			e := &pool.Endpoints[i]
 			region := s.Region(e.RegionOr(pool))
-			if (t.Kind == "service" || t.Covers(region, pool, e)) && (len(others) == 0 || slices.ContainsFunc(list, func(o policy.Target) bool { return o.Covers(region, pool, e) })) {
+			if (t.Kind == policy.TargetService || t.Covers(region, pool, e)) && (len(others) == 0 || slices.ContainsFunc(list, func(o policy.Target) bool { return o.Covers(region, pool, e) })) {
 				return true
 			}
 		}

@@ -108,7 +108,7 @@ func overlooksControls(s *policy.State) bool {
 
 	for _, c := range s.Controls.Refs {
 		for _, target := range c.Targets() {
-			if t, _ := policy.ParseTarget(target); t.Kind == "address" {
+			if t, _ := policy.ParseTarget(target); t.Kind == policy.TargetAddress {
 				return true
 			}
 		}
@@ -325,11 +325,11 @@ func (x *index) exceptions(s *policy.State) (services []string, pools map[uint32
 	for _, c := range s.Controls.Refs {
 		for _, target := range c.Targets() {
 			switch t, _ := policy.ParseTarget(target); t.Kind {
-			case "service":
+			case policy.TargetService:
 				services = append(services, t.Name)
-			case "pool", "endpoint":
+			case policy.TargetPool, policy.TargetEndpoint:
 				pools[poolHash(t.Name)] = true
-			case "address":
+			case policy.TargetAddress:
 				if !seesAddresses(s) {
 					continue
 				}

@@ -149,7 +149,7 @@ type nameIndex struct {
 // servicesWithControls returns the IDs of the services that a control targets directly, or nil if there are none.
 func servicesWithControls(s *policy.State) (own map[string]bool) {
 	for _, c := range s.Controls.All {
-		if t, err := policy.ParseTarget(c.Target); err == nil && t.Kind == "service" {
+		if t, err := policy.ParseTarget(c.Target); err == nil && t.Kind == policy.TargetService {
 			if own == nil {
 				own = map[string]bool{}
 			}

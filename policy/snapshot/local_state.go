@@ -58,7 +58,7 @@ func (l *Local) withEasedDrains(s *policy.State) *policy.State {
 
 		target := drain.Selection()
 		writable := writableEndpoints(s, target)
-		if len(writable) > 0 && target.Kind == "service" {
+		if len(writable) > 0 && target.Kind == policy.TargetService {
 			continue
 		}
 		for i, endpoint := range writable {

@@ -32,7 +32,7 @@ func (t *Tree) Sheds(s *policy.State) bool {
 	}
 
 	last, _ := s.Sheds.LastKey()
-	if strings.HasPrefix(last, "region/") { // regions sort after pools, and are in most trees
+	if policy.TargetKind(last) == policy.TargetRegion { // regions sort after pools, and are in most trees
 		return true
 	}
 	return slices.ContainsFunc(t.Pools, func(p *Pool) bool { return s.Sheds.Has("pool/" + p.Name) })

@@ -192,13 +192,13 @@ func (s *Server) nameIn(pools []string) string {
 // address stands for itself unless it is the lowest address of exactly one server.
 func (s Servers) Target(target string) string {
 	switch kind, name, _ := strings.Cut(target, "/"); kind {
-	case "address":
+	case policy.TargetAddress:
 		endpoints := s.index().withAddress[name]
 		if names := s.Names(endpoints...); len(names) == 1 && s.Of(endpoints[0]).Address == name {
 			return "server " + names[0]
 		}
 		return "server " + name
-	case "endpoint":
+	case policy.TargetEndpoint:
 		if endpoint, address, ok := strings.Cut(target, "#"); ok {
 			return "address " + address + " of server " + s.Of(endpoint).Name
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -33,7 +34,7 @@ func confirmOutages(cmd *cobra.Command, conn *cli.Connection, body api.ControlRe
 // That another service has their address is an error only if the user asked about their traffic.
 func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
 	advice := "to take a server out of every pool, drain its address, and any flattened hostname that has it"
-	if strings.HasPrefix(v.Target, "address/") {
+	if policy.TargetKind(v.Target) == policy.TargetAddress {
 		advice = "a drain covers only the pools that list its address, so drain the other address or the hostname too"
 	}
 

@@ -95,7 +95,7 @@ func deleteObjects(cmd *cobra.Command, g *cli.GlobalFlags, objects []string, o *
 		kind, name, ok := strings.Cut(object, "/")
 		dropped, known := policy.FindObjectKind(kind)
 		switch {
-		case kind == "endpoint" && strings.Contains(name, "/"):
+		case kind == policy.TargetEndpoint && strings.Contains(name, "/"):
 		case kind == "zone" && ok:
 			return fmt.Errorf("this command does not delete zones; to delete a zone, run meridian zone delete %s", name)
 		case !ok || !known || kind != dropped.ID || name == "": // the API also accepts safetyRule, but this command only safety-rule

@@ -79,13 +79,13 @@ or a server's address. A name alone, such as us-east, will do if only one object
 }
 
 // describableKinds lists the kinds of object that describe accepts.
-var describableKinds = cli.Kinds{"region", "pool", "endpoint", "service", "zone", "monitor", "control", "address"}
+var describableKinds = cli.Kinds{policy.TargetRegion, policy.TargetPool, policy.TargetEndpoint, policy.TargetService, "zone", "monitor", "control", policy.TargetAddress}
 
 // resolveObject returns the ID of the object that text names, with or without its kind. A server that is in only one pool
 // is given as its endpoint.
 func resolveObject(ctx context.Context, g *cli.GlobalFlags, conn *cli.Connection, text string) (string, error) {
 	kind, _, hasKind := strings.Cut(text, "/")
-	if hasKind && kind != "address" && slices.Contains(describableKinds, kind) {
+	if hasKind && kind != policy.TargetAddress && slices.Contains(describableKinds, kind) {
 		return text, nil
 	}
 
@@ -98,7 +98,7 @@ func resolveObject(ctx context.Context, g *cli.GlobalFlags, conn *cli.Connection
 	if err != nil && hasKind && !errors.Is(err, cli.ErrAmbiguous) {
 		return text, nil // describeObject lists the forms
 	}
-	if err != nil || !strings.HasPrefix(object, "address/") {
+	if err != nil || policy.TargetKind(object) != policy.TargetAddress {
 		return object, err
 	}
 
@@ -158,20 +158,20 @@ func describeObject(ctx context.Context, conn *cli.Connection, object string) (*
 	d := &objectDescription{Object: object, Uses: []string{}, UsedBy: []string{}, Health: []api.EndpointHealth{}, Controls: []api.Control{}, Answers: []countryAnswer{}}
 	var covered cli.Coverage
 	switch kind {
-	case "region":
+	case policy.TargetRegion:
 		err = d.loadSpec(conn.GetRegion(ctx, name))
 		covered, _ = cli.CoverageOf(&cfg, object)
-	case "pool":
+	case policy.TargetPool:
 		err = d.loadSpec(conn.GetPool(ctx, name))
 		covered, _ = cli.CoverageOf(&cfg, object)
-	case "endpoint":
+	case policy.TargetEndpoint:
 		d.singleEndpoint = true
 		err = d.loadEndpoint(ctx, conn, name)
 		covered, _ = cli.CoverageOf(&cfg, object)
-	case "address":
+	case policy.TargetAddress:
 		d.Spec, err = json.Marshal(map[string]string{"address": name})
 		covered, _ = cli.CoverageOf(&cfg, object)
-	case "service":
+	case policy.TargetService:
 		err = d.loadSpec(conn.GetService(ctx, name))
 		covered = d.serviceCoverage(&cfg)
 	case "monitor":
@@ -305,12 +305,12 @@ func (d *objectDescription) setReferences(cfg *policy.Config, kind string, cover
 	}
 
 	switch kind {
-	case "service":
+	case policy.TargetService:
 		d.Uses = append(d.Uses, pools...)
 		return
-	case "region", "monitor", "endpoint", "address":
+	case policy.TargetRegion, "monitor", policy.TargetEndpoint, policy.TargetAddress:
 		d.UsedBy = append(d.UsedBy, pools...)
-	case "pool":
+	case policy.TargetPool:
 		d.Uses = append(d.Uses, poolDependencies(cfg, d.Object)...)
 	}
 
@@ -436,7 +436,7 @@ func completeObject(g *cli.GlobalFlags) cobra.CompletionFunc {
 		}
 
 		from := kindNames(kind)
-		if kind == "endpoint" {
+		if kind == policy.TargetEndpoint {
 			from = endpointNames
 		}
 

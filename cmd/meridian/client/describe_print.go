@@ -42,7 +42,7 @@ func (d *objectDescription) print(cmd *cobra.Command) error {
 	if len(d.Uses) > 0 {
 		fmt.Fprintf(w, "\nUses\n  %s\n", strings.Join(d.Uses, "\n  "))
 	}
-	if !strings.HasPrefix(d.Object, "service/") {
+	if policy.TargetKind(d.Object) != policy.TargetService {
 		fmt.Fprintf(w, "\nUsed by\n  %s\n", cmp.Or(strings.Join(d.UsedBy, "\n  "), "nothing"))
 	}
 

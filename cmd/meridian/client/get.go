@@ -131,7 +131,7 @@ func splitObjectID(args []string) []string {
 	switch {
 	case len(args) > 1 || name == "":
 		return args
-	case kind == "endpoint" || kind == "address":
+	case kind == policy.TargetEndpoint || kind == policy.TargetAddress:
 		return []string{"health", name}
 	}
 	return []string{kind, name}
@@ -197,11 +197,11 @@ func unknownKind(args, kinds []string) error {
 
 // narrowHealth returns the arguments of get health for a name alone. A pool or a region goes into the filter instead.
 func narrowHealth(ctx context.Context, g *cli.GlobalFlags, text string, filter *api.ListHealthParams) ([]string, error) {
-	target, err := g.ResolveTarget(ctx, text, cli.Kinds{"endpoint", "pool", "region"})
+	target, err := g.ResolveTarget(ctx, text, cli.Kinds{policy.TargetEndpoint, policy.TargetPool, policy.TargetRegion})
 	switch kind, name, _ := strings.Cut(target, "/"); {
-	case kind == "pool" && filter.Pool == "":
+	case kind == policy.TargetPool && filter.Pool == "":
 		filter.Pool = name
-	case kind == "region" && filter.Region == "":
+	case kind == policy.TargetRegion && filter.Region == "":
 		filter.Region = name
 	default:
 		return []string{"health", name}, err

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -156,7 +157,7 @@ func resolveServer(ctx context.Context, g *cli.GlobalFlags, text string) (string
 		return text, nil
 	}
 
-	target, err := g.ResolveTarget(ctx, text, cli.Kinds{"endpoint", "address"})
+	target, err := g.ResolveTarget(ctx, text, cli.Kinds{policy.TargetEndpoint, policy.TargetAddress})
 	switch address, isAddress := strings.CutPrefix(target, "address/"); {
 	case isAddress:
 		return address, nil
@@ -183,7 +184,7 @@ func resolveServer(ctx context.Context, g *cli.GlobalFlags, text string) (string
 // user has not named.
 func resolveServerToEdit(ctx context.Context, g *cli.GlobalFlags, text string) (string, error) {
 	address, err := resolveServer(ctx, g, text)
-	if err != nil || !strings.Contains(text, "/") || strings.HasPrefix(text, "address/") {
+	if err != nil || !strings.Contains(text, "/") || policy.TargetKind(text) == policy.TargetAddress {
 		return address, err
 	}
 

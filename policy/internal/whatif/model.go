@@ -32,7 +32,7 @@ func NewModel(s *policy.State, assume Assumption) *Model {
 	m.state.Controls = s.Controls.Copy()
 	for id, c := range s.Controls.Refs {
 		switch t, _ := policy.ParseTarget(c.Target); {
-		case t.Kind != "service":
+		case t.Kind != policy.TargetService:
 		case c.Action == policy.ForceDown:
 			m.state.Controls.Delete(id)
 		default:

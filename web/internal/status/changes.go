@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -83,7 +82,7 @@ func addSuspects(problems []problem, s *policy.State) {
 		}
 
 		target := p.Target
-		if target == "" || strings.HasPrefix(target, "address/") {
+		if target == "" || policy.TargetKind(target) == policy.TargetAddress {
 			target = p.sample
 		}
 

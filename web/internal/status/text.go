@@ -104,9 +104,9 @@ func actorName(s *policy.State, actor string) string {
 func targetName(servers wording.Servers, target string) string {
 	kind, name, _ := strings.Cut(target, "/")
 	switch kind {
-	case "region":
+	case policy.TargetRegion:
 		return name
-	case "address", "endpoint":
+	case policy.TargetAddress, policy.TargetEndpoint:
 		text := servers.Target(target)
 		return strings.ToUpper(text[:1]) + text[1:]
 	}
@@ -116,7 +116,7 @@ func targetName(servers wording.Servers, target string) string {
 // nameArgument returns a target's name as commands take it. A server goes by its address unless somebody named it.
 func nameArgument(servers wording.Servers, target string) string {
 	kind, name, _ := strings.Cut(target, "/")
-	if kind == "endpoint" && servers.Of(target).Name == servers.Of(target).Address {
+	if kind == policy.TargetEndpoint && servers.Of(target).Name == servers.Of(target).Address {
 		name = servers.Of(target).Address
 	}
 	return wording.ShellQuote(name)

@@ -79,7 +79,7 @@ func (ed *editor) warnOfControls() {
 func (ed *editor) controlWarnings(c *policy.Control, moves []move) (list []string) {
 	t := c.Selection()
 	covers := func(pool *policy.Pool, e *policy.Endpoint) bool {
-		if e != nil && t.Kind == "service" {
+		if e != nil && t.Kind == policy.TargetService {
 			return slices.Contains(ed.users[pool.Name], t.Name)
 		}
 		return e != nil && t.Covers(ed.next.Region(e.RegionOr(pool)), pool, e)
@@ -91,7 +91,7 @@ func (ed *editor) controlWarnings(c *policy.Control, moves []move) (list []strin
 	}
 
 	applyWarns := c.TargetsServer() && ed.State.Feature >= feature.Endpoints // when it gains an endpoint, or loses its last
-	shrinks := t.Kind == "service" && ed.isNamed(t.Name)
+	shrinks := t.Kind == policy.TargetService && ed.isNamed(t.Name)
 	for _, m := range moves {
 		was, is := covers(m.pool, m.was), covers(m.pool, m.is)
 		shrinks = shrinks || was

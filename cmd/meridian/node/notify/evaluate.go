@@ -87,7 +87,7 @@ func (ev *evaluation) addPlace(p assess.Place, last conditions) {
 	c.unmonitored, c.planned = p.Unmonitored, p.Planned
 	c.deserted, c.weakened = len(p.Missed) > 0, p.Failed > 0
 	c.severity = notification.Critical
-	if kind == "endpoint" || p.Planned || len(c.services) == 0 {
+	if kind == policy.TargetEndpoint || p.Planned || len(c.services) == 0 {
 		c.severity = notification.Warning
 	}
 
@@ -98,7 +98,7 @@ func (ev *evaluation) addPlace(p assess.Place, last conditions) {
 	switch {
 	case !p.Down:
 		c.markUnreliable(ev.state, p, ev.calmSince(p))
-	case kind == "endpoint":
+	case kind == policy.TargetEndpoint:
 		c.text = cmp.Or(c.tie, describeDownVotes(p.Verdict))
 		c.passes = p.Verdict.Waits == policy.WaitsForPenalty
 		ev.addProbes(p, c.passes)
@@ -121,7 +121,7 @@ func (ev *evaluation) addPlace(p assess.Place, last conditions) {
 	if c.down {
 		ev.failing = append(ev.failing, p)
 	}
-	if kind == "endpoint" {
+	if kind == policy.TargetEndpoint {
 		c.awaitBoot(p, last, ev.state)
 	}
 	ev.conds[p.Target] = c

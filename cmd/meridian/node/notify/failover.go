@@ -2,8 +2,8 @@ package notify
 
 import (
 	"fmt"
-	"strings"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/drill"
 )
@@ -17,7 +17,7 @@ const (
 // describeClients names a service of a pool or region that is down, and says where its clients went if they moved.
 func (ev *evaluation) describeClients(p assess.Place, services []string) string {
 	traced := services[:min(len(services), maxTracedServices)]
-	if strings.HasPrefix(p.Target, "pool/") {
+	if policy.TargetKind(p.Target) == policy.TargetPool {
 		ev.tracedPools++
 		if ev.tracedPools > maxTracedPools {
 			traced = nil

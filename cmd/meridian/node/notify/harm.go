@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -26,13 +27,13 @@ func (ev *evaluation) findHarm() map[string][]string {
 	for _, key := range ev.conds.downKeys() {
 		c := ev.conds[key]
 		kind, name, _ := strings.Cut(key, "/")
-		wide := kind == "pool" || kind == "region"
+		wide := kind == policy.TargetPool || kind == policy.TargetRegion
 		if c.group == "" || c.planned || (!wide && !c.unreliable) {
 			continue
 		}
 
 		own, _, _ := strings.Cut(name, "/")
-		isHere := func(pool string) bool { return kind != "region" && pool == own }
+		isHere := func(pool string) bool { return kind != policy.TargetRegion && pool == own }
 		for _, id := range c.services {
 			pools := failing[id]
 			stranded := wide && ev.conds["service/"+id].down

@@ -11,11 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // scopeKinds are the kinds of scope that a name alone can stand for.
-var scopeKinds = cli.Kinds{"zone", "service", "region", "pool", "monitor", "secret"}
+var scopeKinds = cli.Kinds{"zone", policy.TargetService, policy.TargetRegion, policy.TargetPool, "monitor", "secret"}
 
 // resolveScopes replaces each name alone by the only scope that it can mean, and says so, because that grants rights.
 // It leaves any other text for the node to judge.
@@ -35,7 +36,7 @@ func resolveScopes(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection,
 			fmt.Fprintf(cmd.ErrOrStderr(), "The scope %s stands for %s.\n", text, scope)
 			return scope, nil
 		}
-		if errors.Is(err, cli.ErrAmbiguous) && !strings.HasPrefix(cli.AddressTarget(text), "address/") {
+		if errors.Is(err, cli.ErrAmbiguous) && policy.TargetKind(cli.AddressTarget(text)) != policy.TargetAddress {
 			return "", err
 		}
 		return text, nil

@@ -25,7 +25,7 @@ func CoverageOf(cfg *policy.Config, target string) (r Coverage, err error) {
 	if err != nil {
 		return r, err
 	}
-	if t.Kind == "service" {
+	if t.Kind == policy.TargetService {
 		return coverageOfService(cfg, target, t.Name), nil
 	}
 	return CoverageWhere(cfg, target, t.Covers), nil

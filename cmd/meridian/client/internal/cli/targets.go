@@ -18,7 +18,7 @@ var ErrAmbiguous = errors.New("is ambiguous")
 type Kinds []string
 
 // NamedKinds are the kinds of target other than an address. Plans and conditions take only these.
-var NamedKinds = Kinds{"region", "provider", "az", "pool", "endpoint", "service", "label"}
+var NamedKinds = Kinds{policy.TargetRegion, policy.TargetProvider, policy.TargetAZ, policy.TargetPool, policy.TargetEndpoint, policy.TargetService, policy.TargetLabel}
 
 // include reports whether the kind of a target is among k.
 func (k Kinds) include(target string) bool {
@@ -32,7 +32,7 @@ func (k Kinds) include(target string) bool {
 func (g *GlobalFlags) ResolveTarget(ctx context.Context, text string, kinds Kinds, more ...string) (string, error) {
 	target := AddressTarget(text)
 	_, invalid := policy.ParseTarget(target)
-	if invalid == nil && (kinds.include(target) || !strings.HasPrefix(target, "address/")) {
+	if invalid == nil && (kinds.include(target) || policy.TargetKind(target) != policy.TargetAddress) {
 		return target, nil
 	}
 
@@ -88,7 +88,7 @@ func (g *GlobalFlags) ResolveEndpoint(ctx context.Context, text string) (string,
 		return text, nil
 	}
 
-	id, err := g.ResolveTarget(ctx, text, Kinds{"endpoint"})
+	id, err := g.ResolveTarget(ctx, text, Kinds{policy.TargetEndpoint})
 	return policy.EndpointPath(id), err
 }
 
@@ -113,7 +113,7 @@ var (
 		"down": {}, "up": {}, "drain": {}, "force-up": {}, "force-down": {}, "failing": {end: "="}, "share": {end: "="},
 	}
 	Conditions = map[string]ClauseForm{
-		"down": {kinds: NamedKinds}, "load": {Kinds{"pool", "region"}, ">"}, "latency": {Kinds{"region"}, ">"},
+		"down": {kinds: NamedKinds}, "load": {Kinds{policy.TargetPool, policy.TargetRegion}, ">"}, "latency": {Kinds{policy.TargetRegion}, ">"},
 	}
 )
 
@@ -137,7 +137,7 @@ func (g *GlobalFlags) ResolveClauses(ctx context.Context, clauses []string, form
 // as server list shows them, it takes the first. It returns any other text as it is.
 func AddressTarget(text string) string {
 	first, _, _ := strings.Cut(text, "+")
-	if target := policy.CanonicalTarget(first); strings.HasPrefix(target, "address/") {
+	if target := policy.CanonicalTarget(first); policy.TargetKind(target) == policy.TargetAddress {
 		return target
 	}
 	return text
@@ -208,7 +208,7 @@ func allNamed(name string, targets []string) (found []string) {
 	for _, target := range targets {
 		kind, rest, _ := strings.Cut(target, "/")
 		_, endpoint, _ := strings.Cut(rest, "/")
-		if target == policy.CanonicalTarget(kind+"/"+name) || (kind == "endpoint" && endpoint == name) {
+		if target == policy.CanonicalTarget(kind+"/"+name) || (kind == policy.TargetEndpoint && endpoint == name) {
 			found = append(found, target)
 		}
 	}

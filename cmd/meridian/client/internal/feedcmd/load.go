@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -26,7 +27,7 @@ func loadCommand(g *cli.GlobalFlags) *cobra.Command {
 }
 
 // loadKinds lists the kinds of target that can have a load.
-var loadKinds = cli.Kinds{"endpoint", "pool", "region", "service"}
+var loadKinds = cli.Kinds{policy.TargetEndpoint, policy.TargetPool, policy.TargetRegion, policy.TargetService}
 
 func loadSetCommand(g *cli.GlobalFlags) *cobra.Command {
 	var age string
@@ -115,7 +116,7 @@ func loadUndoCommands(
 // loadTargetNames lists the targets that can have a reported load, for completion.
 func loadTargetNames(ctx context.Context, c *cli.Connection) (names []string) {
 	for _, n := range cli.TargetNames(ctx, c) {
-		if !strings.HasPrefix(n, "provider/") && !strings.HasPrefix(n, "az/") && !strings.HasPrefix(n, "label/") {
+		if kind := policy.TargetKind(n); kind != policy.TargetProvider && kind != policy.TargetAZ && kind != policy.TargetLabel {
 			names = append(names, n)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logfeed"
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // Observe returns meridian observe, which follows access logs and uploads their request counts.
@@ -73,7 +74,7 @@ func observedServer(ctx context.Context, g *cli.GlobalFlags, conn *cli.Connectio
 		return text, nil
 	}
 
-	id, err := g.ResolveTarget(ctx, text, cli.Kinds{"endpoint"})
+	id, err := g.ResolveTarget(ctx, text, cli.Kinds{policy.TargetEndpoint})
 	if errors.Is(err, cli.ErrAmbiguous) {
 		return "", err
 	}

@@ -174,7 +174,7 @@ func (d *Runner) measure(ctx context.Context, s *policy.State, q tail.Query, twi
 // twinsOf returns the twins of the endpoints that were taken out with some targets. A service has none, because it leaves
 // the servers in use.
 func twinsOf(s *policy.State, targets, endpoints []string) policy.Twins {
-	if slices.ContainsFunc(targets, func(id string) bool { return strings.HasPrefix(id, "service/") }) {
+	if slices.ContainsFunc(targets, func(id string) bool { return policy.TargetKind(id) == policy.TargetService }) {
 		return policy.Twins{}
 	}
 	return s.TwinsOf(endpoints, s.EndpointsByHost())

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // subject names what failed, such as "region us-east" or "servers 192.0.2.1 and 192.0.2.2".
@@ -50,9 +52,9 @@ func subjectWith(causes []*failure, lost regionTargets, exact bool) string {
 	var pools, whole []string
 	for _, f := range causes {
 		switch kind, name, _ := strings.Cut(f.target, "/"); {
-		case kind == "region":
+		case kind == policy.TargetRegion:
 			regions = append(regions, name)
-		case kind == "pool":
+		case kind == policy.TargetPool:
 			pools = append(pools, name)
 		case f.Whole:
 			whole = append(whole, poolName(f.target))

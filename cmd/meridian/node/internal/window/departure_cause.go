@@ -32,7 +32,7 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 
 	covers := func(c policy.Control) bool {
 		t := c.Selection()
-		return t.Covers(is.Region(e.RegionOr(&o.Spec)), &o.Spec, e) || (t.Kind == "service" && t.Name == service)
+		return t.Covers(is.Region(e.RegionOr(&o.Spec)), &o.Spec, e) || (t.Kind == policy.TargetService && t.Name == service)
 	}
 
 	var newest policy.Control

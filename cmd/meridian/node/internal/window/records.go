@@ -288,5 +288,5 @@ func heirsOf(wildcard origin, names []dnszone.Name, hostsAt func(dnszone.Name) [
 
 // hostsOfService returns the addresses and hostnames of a service's endpoints.
 func hostsOfService(s *policy.State, id string) []string {
-	return flatten(s.HostsOf(s.EndpointsOf(policy.Target{Kind: "service", Name: id})))
+	return flatten(s.HostsOf(s.EndpointsOf(policy.Target{Kind: policy.TargetService, Name: id})))
 }

@@ -146,7 +146,7 @@ func (cache recordSources) of(s *policy.State, svc *policy.Service, data []byte)
 // endpointsByRecord returns the IDs of a pool's endpoints by the RDATA of their records.
 func endpointsByRecord(s *policy.State, name string) map[string][]string {
 	ids := map[string][]string{}
-	for pool, e := range s.CoveredEndpoints(policy.Target{Kind: "pool", Name: name}) {
+	for pool, e := range s.CoveredEndpoints(policy.Target{Kind: policy.TargetPool, Name: name}) {
 		id, answers := policy.EndpointID(pool.Name, e.Name), edition.Answers(s, e)
 		if answers.CNAME != "" {
 			ids[string(answers.CNAME)] = append(ids[string(answers.CNAME)], id)
