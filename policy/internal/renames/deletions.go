@@ -67,20 +67,20 @@ func RecentlyDeleted(c *policy.Control, now int64) []policy.DeletedServer {
 	return slices.DeleteFunc(slices.Clone(c.Deleted), func(d policy.DeletedServer) bool { return now-d.At > int64(deletionMemory) })
 }
 
-// A comeback is a server that an earlier change deleted from a control, and that is in a new endpoint or newly in service.
-type comeback struct {
+// A deletedServer is a server that an earlier change deleted from a control.
+type deletedServer struct {
 	control *policy.Control
 	target  string             // the one that covered it
 	gone    *policy.GoneServer // as in policy.DeletedServer
 }
 
-// findComebacks returns the comebacks among the arrivals.
-func (t *Transition) findComebacks() map[*Arrival][]comeback {
-	byHost := map[string][]comeback{}
+// findReturned returns, by arrival, the deleted servers that it brings back: in a new endpoint, or newly in service.
+func (t *Transition) findReturned() map[*Arrival][]deletedServer {
+	byHost := map[string][]deletedServer{}
 	for id, c := range t.before.Controls.Refs {
 		for _, d := range RecentlyDeleted(c, t.after.Clock) {
 			if t.after.Controls.Has(id) && !c.Binding.IsGone(t.after.Clock) { // a bound control knows its machine by itself
-				byHost[d.Host] = append(byHost[d.Host], comeback{c, d.Target, d.Gone})
+				byHost[d.Host] = append(byHost[d.Host], deletedServer{c, d.Target, d.Gone})
 			}
 		}
 	}
@@ -89,12 +89,12 @@ func (t *Transition) findComebacks() map[*Arrival][]comeback {
 		return nil
 	}
 
-	found := map[*Arrival][]comeback{}
+	found := map[*Arrival][]deletedServer{}
 	for i := range t.Arrivals {
 		a := &t.Arrivals[i]
 		for _, host := range a.hosts() {
 			if byHost[host] != nil && (len(a.origins()) == 0 || t.isNewInService(a, host)) {
-				isOther := func(back comeback) bool { return !back.gone.MayBe(t.after, a.Pool, a.Endpoint) }
+				isOther := func(d deletedServer) bool { return !d.gone.MayBe(t.after, a.Pool, a.Endpoint) }
 				found[a] = append(found[a], slices.DeleteFunc(slices.Clone(byHost[host]), isOther)...)
 			}
 		}

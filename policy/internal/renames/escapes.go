@@ -130,8 +130,8 @@ func (t *Transition) pastCovers(a *Arrival, had controlIndex, covered map[server
 		}
 	}
 
-	for _, back := range t.comebacks[a] {
-		add(back.control, a.Placed, t.newHosts(a), false)
+	for _, d := range t.returned[a] {
+		add(d.control, a.Placed, t.newHosts(a), false)
 	}
 
 	for s := range serversOf(a.Endpoint) {
@@ -164,7 +164,7 @@ func (t *Transition) newHosts(a *Arrival) []string {
 func (t *Transition) servedHost(a *Arrival, host string) bool {
 	for _, old := range a.origins() {
 		for s := range serversOf(old.Endpoint) {
-			if s.String() == host && t.wasUsed(old) {
+			if s.String() == host && t.wasServing(old) {
 				return true
 			}
 		}
@@ -172,5 +172,5 @@ func (t *Transition) servedHost(a *Arrival, host string) bool {
 	return false
 }
 
-// wasUsed reports whether some service used an endpoint from before the change.
-func (t *Transition) wasUsed(old Placed) bool { return t.usedBefore()[old.Pool.Name] }
+// wasServing reports whether some service used an endpoint from before the change.
+func (t *Transition) wasServing(old Placed) bool { return t.usedBefore()[old.Pool.Name] }

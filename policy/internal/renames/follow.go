@@ -86,7 +86,7 @@ func (t *Transition) FollowedControls() (list []policy.Control) {
 		return nil
 	}
 
-	related := map[string][]*Arrival{} // by control: the arrivals that stem from an endpoint that it covered
+	related := map[string][]*Arrival{} // by control; see follower.related
 	relate := func(c *policy.Control, a *Arrival) {
 		if n := len(related[c.ID]); n == 0 || related[c.ID][n-1] != a {
 			related[c.ID] = append(related[c.ID], a)
@@ -101,22 +101,24 @@ func (t *Transition) FollowedControls() (list []policy.Control) {
 				relate(c, a)
 			}
 		}
-		for _, back := range t.comebacks[a] {
-			relate(back.control, a)
+		for _, d := range t.returned[a] {
+			relate(d.control, a)
 		}
 	}
 
-	for id, c := range t.after.Controls.All {
+	for id, c := range t.after.Controls.Refs {
 		if c.Outage != nil || !t.before.Controls.Has(id) { // a simulated outage lists its own endpoints
 			continue
 		}
-		if related[id] == nil && c.Also == nil && t.entrants()[c.Target] == nil {
+
+		// The change touches neither its servers nor its only name.
+		if related[id] == nil && c.Also == nil && t.movedInto()[c.Target] == nil {
 			continue
 		}
 
-		f := follower{Transition: t, id: id, had: c.Targets(), related: related[id], exists: map[string]bool{}}
+		f := newFollower(t, c, related[id])
 		if targets := f.targets(); !slices.Equal(targets, f.had) {
-			list = append(list, Retarget(c, targets))
+			list = append(list, Retarget(*c, targets))
 		}
 	}
 	return list

@@ -20,8 +20,8 @@ type Arrival struct {
 	Replaces []Placed
 }
 
-// maxUnplaced is the most endpoints of one server that can be replaced without any clue to their successors. Beyond that,
-// the arrivals of the server count as new.
+// maxUnplaced is the most endpoints of one server that can be replaced without any clue to which arrival
+// replaces which. Beyond that, the arrivals of the server count as new.
 const maxUnplaced = 64
 
 // A Transition says which endpoints take the places of others in a change of the configuration. It is the same on every
@@ -35,8 +35,8 @@ type Transition struct {
 	// Departures holds the endpoints whose servers it deletes.
 	Departures []Placed
 
-	comebacks map[*Arrival][]comeback
-	entrants  func() map[string][]Placed // see findEntrants
+	returned  map[*Arrival][]deletedServer // see findReturned
+	movedInto func() map[string][]Placed   // see findMovedInto
 
 	before, after         *policy.State
 	usedBefore, usedAfter func() map[string]bool
@@ -48,7 +48,7 @@ func TransitionOf(before, after *policy.State) *Transition {
 	t := &Transition{before: before, after: after}
 	t.usedBefore = sync.OnceValue(func() map[string]bool { return PoolsInUse(before) })
 	t.usedAfter = sync.OnceValue(func() map[string]bool { return PoolsInUse(after) })
-	t.entrants = sync.OnceValue(t.findEntrants)
+	t.movedInto = sync.OnceValue(t.findMovedInto)
 	if before.Pools.Len() == 0 {
 		return t
 	}
@@ -61,7 +61,7 @@ func TransitionOf(before, after *policy.State) *Transition {
 
 	t.collect(slices.Concat(edited, slices.Collect(maps.Keys(t.Displaced)), movedPools(before, after)))
 	t.findReplaced(edited)
-	t.comebacks = t.findComebacks()
+	t.returned = t.findReturned()
 	return t
 }
 
@@ -74,6 +74,11 @@ func (a *Arrival) origins() []Placed {
 		return a.Replaces
 	}
 	return append([]Placed{*a.Was}, a.Replaces...)
+}
+
+// wasUnder reports whether a target covered any origin of an arrival.
+func (a *Arrival) wasUnder(target string) bool {
+	return slices.ContainsFunc(a.origins(), func(old Placed) bool { return slices.Contains(old.targets(), target) })
 }
 
 // arrival returns the arrival with an endpoint's ID, or nil if the change leaves that endpoint alone.
@@ -244,8 +249,8 @@ func (t *Transition) findReplaced(edited []string) {
 	t.Departures = slices.DeleteFunc(t.Departures, func(old Placed) bool { return claimed[old.ID()] })
 }
 
-// findEntrants returns, by target, the endpoints from before the change whose servers it brings under that target.
-func (t *Transition) findEntrants() map[string][]Placed {
+// findMovedInto returns, by target, the endpoints from before the change whose servers it brings under that target.
+func (t *Transition) findMovedInto() map[string][]Placed {
 	found := map[string][]Placed{}
 	for _, a := range t.Arrivals {
 		for _, old := range a.origins() {
