@@ -17,7 +17,7 @@ const maxFormerly = 16
 const placeholderSuffix = "~deleted"
 
 func isPlaceholder(target string) bool {
-	return kindOf(target) != "label" && strings.HasSuffix(target, placeholderSuffix)
+	return policy.TargetKind(target) != policy.TargetLabel && strings.HasSuffix(target, placeholderSuffix)
 }
 
 // A controlIndex holds controls by each of their targets.
@@ -27,7 +27,7 @@ type controlIndex map[string][]*policy.Control
 func indexControls(s, other *policy.State) controlIndex {
 	x := controlIndex{}
 	for id, c := range s.Controls.Refs {
-		if other.Controls.Has(id) && !strings.HasPrefix(c.Target, "service/") {
+		if other.Controls.Has(id) && policy.TargetKind(c.Target) != policy.TargetService {
 			for _, target := range c.Targets() {
 				x[target] = append(x[target], c)
 			}
@@ -53,7 +53,7 @@ func (x controlIndex) pools(s *policy.State) iter.Seq[*policy.Pool] {
 	var names []string
 	for target := range x {
 		t, _ := policy.ParseTarget(target)
-		if t.Kind != "pool" && t.Kind != "endpoint" {
+		if t.Kind != policy.TargetPool && t.Kind != policy.TargetEndpoint {
 			return allPools(s)
 		}
 		names = append(names, t.Name)

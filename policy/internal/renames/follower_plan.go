@@ -57,7 +57,7 @@ func (p *plan) addedTargets() []string {
 
 // renames reports whether the plan adds targets in place of one, and all are of its kind.
 func (p *plan) renames(target string) bool {
-	isOtherKind := func(added string) bool { return kindOf(added) != kindOf(target) }
+	isOtherKind := func(added string) bool { return policy.TargetKind(added) != policy.TargetKind(target) }
 	return len(p.added[target]) > 0 && !slices.ContainsFunc(p.added[target], isOtherKind)
 }
 
@@ -117,7 +117,7 @@ func (p *plan) followsDeleted(a *Arrival, d deletedServer) bool {
 	}
 
 	// That target is a pool that still exists, but a service gets the arrival's pool in its place.
-	pool, isPool := strings.CutPrefix(d.target, "pool/")
+	pool, isPool := strings.CutPrefix(d.target, policy.TargetPool+"/")
 	if isPool && slices.Contains(p.Displaced[a.Pool.Name], pool) {
 		return true
 	}
@@ -136,9 +136,9 @@ func (p *plan) replacedTarget(old Placed, a *Arrival) string {
 	}
 
 	// A service gets a copy of the pool. The original may be deleted by a later change.
-	kind := kindOf(target)
+	kind := policy.TargetKind(target)
 	isCopy := old.ID() != a.ID() && old.staysIn(p.after)
-	if isCopy && (kind == "pool" || kind == "endpoint") {
+	if isCopy && (kind == policy.TargetPool || kind == policy.TargetEndpoint) {
 		return target
 	}
 
@@ -148,7 +148,7 @@ func (p *plan) replacedTarget(old Placed, a *Arrival) string {
 	}
 
 	// The label was removed, and no other was put in its place.
-	if kind == "label" && !gainsLabel(old, a) {
+	if kind == policy.TargetLabel && !gainsLabel(old, a) {
 		return ""
 	}
 
@@ -157,7 +157,9 @@ func (p *plan) replacedTarget(old Placed, a *Arrival) string {
 
 // gainsLabel reports whether an arrival has a label that one of its origins lacked.
 func gainsLabel(old Placed, a *Arrival) bool {
-	isNewLabel := func(target string) bool { return kindOf(target) == "label" && !slices.Contains(old.targets(), target) }
+	isNewLabel := func(target string) bool {
+		return policy.TargetKind(target) == policy.TargetLabel && !slices.Contains(old.targets(), target)
+	}
 	return slices.ContainsFunc(a.targets(), isNewLabel)
 }
 
@@ -172,9 +174,9 @@ func newTarget(a *Arrival, from string, fits func(target, from string) bool) str
 	}
 
 	// A region or a provider was merged into another, but the arrival's pool may still hold only the control's servers.
-	kind := kindOf(from)
-	pool := "pool/" + a.Pool.Name
-	if (kind == "region" || kind == "provider") && fits(pool, from) {
+	kind := policy.TargetKind(from)
+	pool := policy.TargetPool + "/" + a.Pool.Name
+	if (kind == policy.TargetRegion || kind == policy.TargetProvider) && fits(pool, from) {
 		return pool
 	}
 
@@ -185,12 +187,12 @@ func newTarget(a *Arrival, from string, fits func(target, from string) bool) str
 // mayBeNewName reports whether one of an arrival's targets may be the new name of the target that it came from.
 func mayBeNewName(a *Arrival, from, target string) bool {
 	// A rename keeps the kind.
-	if kindOf(target) != kindOf(from) {
+	if policy.TargetKind(target) != policy.TargetKind(from) {
 		return false
 	}
 
 	// An endpoint has only one target of each kind, apart from labels.
-	if kindOf(target) != "label" {
+	if policy.TargetKind(target) != policy.TargetLabel {
 		return true
 	}
 

@@ -3,6 +3,8 @@ package renames
 import (
 	"maps"
 	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // staleTargets returns the set of targets whose names no longer stand for the control's servers. It may hold others than
@@ -34,7 +36,7 @@ func (f *follower) isStale(target string, known map[string]bool) bool {
 	}
 
 	// An endpoint is stale only if its server has another ID. If it just gets a new address, it stays under the control.
-	if kindOf(target) == "endpoint" {
+	if policy.TargetKind(target) == policy.TargetEndpoint {
 		return known[target]
 	}
 
@@ -82,18 +84,18 @@ func (f *follower) takesName(old Placed, target string) bool {
 	}
 
 	// An endpoint's ID is not a place that a server can join.
-	kind := kindOf(target)
-	if kind == "endpoint" {
+	kind := policy.TargetKind(target)
+	if kind == policy.TargetEndpoint {
 		return true
 	}
 
 	// The pool had servers, and the control was meant for those. An empty pool is drained for whatever moves into it.
-	if kind == "pool" && hasEndpoints(f.before, target) {
+	if kind == policy.TargetPool && hasEndpoints(f.before, target) {
 		return true
 	}
 
 	// Its own pool, zone, region or provider has disappeared, so that was renamed to the target.
-	hasDisappeared := func(own string) bool { return kindOf(own) == kind && !f.exists(own) }
+	hasDisappeared := func(own string) bool { return policy.TargetKind(own) == kind && !f.exists(own) }
 	if slices.ContainsFunc(old.targets(), hasDisappeared) {
 		return true
 	}
@@ -106,7 +108,8 @@ func (f *follower) takesName(old Placed, target string) bool {
 // that it had before.
 func (f *follower) hasOnlyOtherServers(target string) bool {
 	// A label, an address or a service means whatever it selects at the time.
-	if !slices.Contains([]string{"endpoint", "pool", "az", "region", "provider"}, kindOf(target)) {
+	namedKinds := []string{policy.TargetEndpoint, policy.TargetPool, policy.TargetAZ, policy.TargetRegion, policy.TargetProvider}
+	if !slices.Contains(namedKinds, policy.TargetKind(target)) {
 		return false
 	}
 

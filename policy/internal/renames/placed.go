@@ -106,7 +106,7 @@ func samePlace(a, b Placed) bool {
 func (p Placed) targets() []string {
 	list := policy.TargetsOf(p.Region, p.Pool, p.Endpoint)
 	for _, host := range p.hosts() {
-		list = append(list, "address/"+host)
+		list = append(list, policy.TargetAddress+"/"+host)
 	}
 	return list
 }

@@ -2,31 +2,24 @@ package renames
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
-
-// kindOf returns the kind of a target, which need not be valid.
-func kindOf(target string) string {
-	kind, _, _ := strings.Cut(target, "/")
-	return kind
-}
 
 // targetExists reports whether the configuration of s has a target. One that is declared exists even without endpoints.
 func targetExists(s *policy.State, target string) bool {
 	t, _ := policy.ParseTarget(target)
 	switch t.Kind {
-	case "region":
+	case policy.TargetRegion:
 		return s.Regions.Has(t.Name)
-	case "az":
+	case policy.TargetAZ:
 		r := s.Region(t.Name)
 		return r != nil && slices.Contains(r.AZs, t.Sub)
-	case "pool":
+	case policy.TargetPool:
 		return s.Pools.Has(t.Name)
-	case "provider":
+	case policy.TargetProvider:
 		return hasProvider(s, t.Name)
-	case "address": // it is the server itself, and no name that a change could take away
+	case policy.TargetAddress: // it is the server itself, and no name that a change could take away
 		return true
 	}
 	return hasEndpoints(s, target)

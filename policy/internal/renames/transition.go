@@ -20,8 +20,8 @@ type Arrival struct {
 	Replaces []Placed
 }
 
-// maxUnplaced is the most endpoints of one server that can be replaced without any clue to which arrival
-// replaces which. Beyond that, the arrivals of the server count as new.
+// maxUnplaced is the most endpoints of one server that can be replaced without any clue to which arrival replaces
+// which. Beyond that, the arrivals of the server count as new.
 const maxUnplaced = 64
 
 // A Transition says which endpoints take the places of others in a change of the configuration. It is the same on every
@@ -179,7 +179,7 @@ func movedPools(before, after *policy.State) (pools []string) {
 			continue
 		}
 
-		for pool := range after.CoveredEndpoints(policy.Target{Kind: "region", Name: name}) {
+		for pool := range after.CoveredEndpoints(policy.Target{Kind: policy.TargetRegion, Name: name}) {
 			pools = append(pools, pool.Name)
 		}
 	}
