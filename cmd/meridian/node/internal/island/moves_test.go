@@ -23,6 +23,19 @@ var roleOpinions = map[rune]policy.Opinion{
 	'D': {Status: policy.Down, Cause: monitor.CauseTimeout},
 	'f': {Status: policy.Up, Against: 1, Cause: monitor.CauseTimeout}, // one probe has failed
 	'?': {},
+
+	// Primaries that report a term: t the first, T the second, and u the third while it still counts as down.
+	't': {Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary, Term: 1, Cluster: 9}},
+	'T': {Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary, Term: 2, Cluster: 9}},
+	'u': {Status: policy.Down, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary, Term: 3, Cluster: 9}},
+
+	// Primaries that a cluster manager names: M without a term, and a digit with that term.
+	'M': {Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary, Decided: true}},
+	'1': {Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary, Decided: true, Term: 1, Cluster: 9}},
+	'2': {Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary, Decided: true, Term: 2, Cluster: 9}},
+	'3': {Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary, Decided: true, Term: 3, Cluster: 9}},
+
+	'X': {Status: policy.Up, Standing: policy.ReplicationStatus{Router: true}},
 }
 
 // databaseState returns a state with verdicts on the servers a, b and c, of which a is the primary.
