@@ -6811,6 +6811,7 @@ components:
       required: [name]
       properties:
         name: {type: string, description: Its name.}
+        role: {type: string, description: The role of a token or user.}
         detail: {type: string, description: 'Its role, dates and the like, for people.'}
         commands: {type: array, items: {type: string}, description: 'The commands that replace it, in order.'}
       examples: [{"name": "db", "commands": ["meridian secret set db"]}]

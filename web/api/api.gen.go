@@ -4267,6 +4267,9 @@ type ExposedItem struct {
 
 	// Name Its name.
 	Name string `json:"name"`
+
+	// Role The role of a token or user.
+	Role string `json:"role,omitempty,omitzero"`
 }
 
 // Exposure Things of one kind that a rekey does not replace.

@@ -135,3 +135,20 @@ func TestRekeyWarnsOfNodesLeftOut(t *testing.T) {
 		t.Errorf("want a warning about one node:\n%s", out)
 	}
 }
+
+func TestRekeyWarnsOfRemainingAdmins(t *testing.T) {
+	_, addr := rekeyServer(t)
+	for _, line := range []string{"token create ci --role editor", "token create ops --role admin", "user add anna --role admin", "user add ben --role viewer"} {
+		if out, code := runLine(t, addr, line, "correct horse battery\n"); code != 0 {
+			t.Fatalf("%s: exit code %d, want 0:\n%s", line, code, out)
+		}
+	}
+
+	out, _ := runLine(t, addr, "cluster rekey --dry-run", "")
+	warning := regexp.MustCompile(`warning: these admins .*`).FindString(out)
+	for account, want := range map[string]bool{"token ops": true, "user anna": true, "token ci": false, "user ben": false} {
+		if got := strings.Contains(warning, account); got != want {
+			t.Errorf("the warning names %s: %t, want %t:\n%s", account, got, want, out)
+		}
+	}
+}

@@ -103,7 +103,9 @@ func tokens(s *policy.State, origin func(int64, string) string) (list []api.Expo
 		r := s.Cluster.Rekey
 		replaced := t.Name == policy.FirstTokenName && (r == nil || t.CreatedAt == r.StartedAt)
 		if !replaced && !t.Expired(s.Clock) {
-			list = append(list, item(t.Name, t.Role+", created "+origin(t.CreatedAt, t.CreatedBy), command("token revoke", id)))
+			it := item(t.Name, t.Role+", created "+origin(t.CreatedAt, t.CreatedBy), command("token revoke", id))
+			it.Role = t.Role
+			list = append(list, it)
 		}
 	}
 
@@ -114,7 +116,9 @@ func tokens(s *policy.State, origin func(int64, string) string) (list []api.Expo
 func users(s *policy.State, origin func(int64, string) string) (list []api.ExposedItem) {
 	for name, u := range s.Users.All {
 		detail := fmt.Sprintf("%s, created %s, password set %s", u.Role, origin(u.CreatedAt, u.CreatedBy), date(u.PasswordAt))
-		list = append(list, item(name, detail, command("user passwd", name)))
+		it := item(name, detail, command("user passwd", name))
+		it.Role = u.Role
+		list = append(list, it)
 	}
 	return list
 }
