@@ -11,8 +11,8 @@ import (
 //
 // For example, pool/main is drained, and one change gives two pools new names:
 //
-//	before: main has 192.0.2.1 (drained), and standby has 192.0.2.2
-//	after:  old has 192.0.2.1, and main has 192.0.2.2
+//	before: main has endpoint a at 192.0.2.1 (drained), and standby has b at 192.0.2.2
+//	after:  old has a, and main has b
 //
 // The follower takes three steps:
 //

@@ -191,7 +191,7 @@ func mayBeNewName(a *Arrival, from, target string) bool {
 		return false
 	}
 
-	// An endpoint has only one target of each kind, apart from labels.
+	// Only labels need the further tests below.
 	if policy.TargetKind(target) != policy.TargetLabel {
 		return true
 	}

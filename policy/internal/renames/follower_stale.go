@@ -94,7 +94,7 @@ func (f *follower) takesName(old Placed, target string) bool {
 		return true
 	}
 
-	// Its own pool, zone, region or provider has disappeared, so that was renamed to the target.
+	// Its own pool, availability zone, region or provider has disappeared, so that was renamed to the target.
 	hasDisappeared := func(own string) bool { return policy.TargetKind(own) == kind && !f.exists(own) }
 	if slices.ContainsFunc(old.targets(), hasDisappeared) {
 		return true

@@ -16,6 +16,9 @@ import (
 //   - agreed is the one in the replicated state.
 //   - current is the one that has had this node's writers: that of its move, or else agreed.
 //   - choice is the one that a leader would record after current, from what the vantages see now.
+//
+// A term is the database's count of promotions, such as PostgreSQL's timeline, and not Raft's. A status is Decided if a
+// cluster manager, such as Patroni, names the server.
 func (g *writerGuard) decide(in *inputs, p *rolePool, seen *roles, offer move) steer.Writers {
 	pool := seen.spec.Name
 	agreed, _ := in.state.Primaries.Get(pool)

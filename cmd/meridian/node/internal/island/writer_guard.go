@@ -26,10 +26,10 @@ const writersInterval = time.Second
 //  4. The node has a leader again. It keeps the move, because the state still names a.
 //  5. The leader adopts the move. The state names b, so the move ends.
 //
-// Had another node sent writers to a all along, it would have disputed the move in step 4, and writers would have
-// returned to a. [writerGuard.decide] has the rules.
+// Had a only been out of this node's reach, and taken another node's writers all along, that node would have disputed the
+// move in step 4, and writers would have returned to a. [writerGuard.decide] has the rules.
 type writerGuard struct {
-	grace  time.Duration
+	grace  time.Duration // the grace period, cluster.grace
 	island *island                  // has the other nodes' messages
 	byPool map[string]steer.Writers // as in snapshot.Local; replaced, never changed
 
