@@ -21,7 +21,8 @@ type Target struct {
 	also *[]string // see Control.Selection
 }
 
-// The kinds of target. A target's ID begins with its kind and a slash, as in "region/us-east".
+// The kinds of target. A target's ID begins with its kind and a slash, as in "region/us-east". Code that asks what kind a
+// target has uses these names, while code that builds or takes apart an ID spells out its prefix.
 const (
 	TargetRegion   = "region"
 	TargetProvider = "provider"

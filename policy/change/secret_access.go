@@ -183,7 +183,7 @@ func grantUsedSecrets(s *policy.State) (changed bool) {
 
 		var more []string
 		for object, used := range secrets {
-			if policy.TargetKind(object) == policy.TargetPool && scopes.Allow(s, object) {
+			if strings.HasPrefix(object, "pool/") && scopes.Allow(s, object) {
 				more = append(more, used...)
 			}
 		}

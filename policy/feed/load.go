@@ -23,7 +23,7 @@ func (l Load) ExpiresAt() int64 { return l.At + int64(l.MaxAge) }
 func CheckLoadTarget(id string) error {
 	kind, rest, _ := strings.Cut(id, "/")
 	switch kind {
-	case "endpoint", "pool", "region", "service":
+	case "endpoint", "pool", "region", "service": // package policy names these, but imports this one
 		if rest != "" {
 			return nil
 		}

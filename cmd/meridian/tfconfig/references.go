@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
@@ -39,7 +40,7 @@ func (r *Resource) Targets(o Object) (list []Target) {
 		switch {
 		case r.Name == "safety_rule", r.Name == "drill_plan":
 			for _, m := range targetPattern.FindAllStringSubmatch(text, -1) {
-				kind := strings.NewReplacer("az", "region", "endpoint", "pool").Replace(m[1])
+				kind := strings.NewReplacer(policy.TargetAZ, "region", policy.TargetEndpoint, "pool").Replace(m[1])
 				list = append(list, Target{kind, m[2]})
 			}
 		case r.Name == "service" && (key == "name" || key == "names"), r.Name == "signing_policy" && key == "name", key == "zones":

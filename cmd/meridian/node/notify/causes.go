@@ -36,7 +36,7 @@ func (ev *evaluation) addCauses() {
 // groupOf returns the name that a problem shares with those that may have one page with it. place is that name for a
 // problem that belongs to a failed place, and otherwise "".
 func groupOf(v notification.Notice, place string) string {
-	if kind, _, _ := strings.Cut(v.Key, "/"); kind == policy.TargetService || kind == "stranded" {
+	if kind, _, _ := strings.Cut(v.Key, "/"); kind == "service" || kind == "stranded" {
 		return "services"
 	}
 	if k, ok := findingKind(v); ok && k.Code != assess.Overloaded { // each overloaded place needs its own remedy

@@ -6,8 +6,9 @@ import (
 	"testing"
 )
 
-// bareKind matches a target that is made or tested with a string literal for its kind.
-var bareKind = regexp.MustCompile(`(Target\{Kind:|\b(t|target)\.Kind [=!]=|TargetKind\(.*\) [=!]=) "\w+"`)
+// bareKind matches the usual ways to make or test a target with a string literal for its kind. It cannot tell what a local
+// variable holds, because objects and events have kinds with the same names.
+var bareKind = regexp.MustCompile(`(Target\{Kind:|\b(t|target)\.Kind ([=!]=|\{\s+case)|TargetKind\(.*\) [=!]=) "\w+"|HasPrefix\(\w+\.Target, "\w+/"\)`)
 
 // The compiler would not notice a mistyped kind of target in a string.
 func TestHouseNamesKindsOfTarget(t *testing.T) {

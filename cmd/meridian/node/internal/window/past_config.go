@@ -126,7 +126,7 @@ func (p *pastConfig) addEdit(edit auditlog.Edit, age time.Duration) {
 	decode := func(v any) bool { return json.Unmarshal(edit.Before, v) == nil }
 
 	switch kind, id, _ := strings.Cut(edit.Object, "/"); kind {
-	case policy.TargetService:
+	case "service":
 		var svc policy.Service
 		if decode(&svc) && outlives(uint32(svc.TTLRange().Max), age) {
 			p.addService(&svc)
@@ -136,12 +136,12 @@ func (p *pastConfig) addEdit(edit auditlog.Edit, age time.Duration) {
 			}
 		}
 		p.addNames(id, &svc, age)
-	case policy.TargetPool:
+	case "pool":
 		var pool policy.Pool
 		if decode(&pool) {
 			p.addPool(pool.Name, pool.Endpoints, age)
 		}
-	case policy.TargetEndpoint:
+	case "endpoint":
 		var e policy.Endpoint
 		if pool, _, _ := edit.Endpoint(); decode(&e) {
 			p.addPool(pool, []policy.Endpoint{e}, age)
