@@ -52,11 +52,12 @@ export function Sign({ status, etag }: Props) {
     .map(([flag, value]) => ` --${flag} ${value as string}`)
     .join('')
   const fresh = state === 'unsigned'
-  const label = fresh ? 'Sign' : state === 'leaving' ? 'Keep signing' : 'Change settings'
+  const leaving = state === 'leaving'
+  const label = fresh ? 'Sign' : leaving ? 'Keep signing' : 'Change settings'
   return (
     <ConfirmAction
       label={label}
-      title={`${label}${label === 'Change settings' ? ' of' : ''} ${zone}?`}
+      title={`${label}${fresh || leaving ? '' : ' of'} ${zone}?`}
       needs="editor"
       reason="optional"
       danger={false}
