@@ -29,7 +29,7 @@ const writersInterval = time.Second
 // Had a only been out of this node's reach, and taken another node's writers all along, that node would have disputed the
 // move in step 4, and writers would have returned to a. [writerGuard.decide] has the rules.
 type writerGuard struct {
-	grace  time.Duration // the grace period, cluster.grace
+	grace  time.Duration            // the grace period, cluster.grace
 	island *island                  // has the other nodes' messages
 	byPool map[string]steer.Writers // as in snapshot.Local; replaced, never changed
 
