@@ -124,6 +124,9 @@ func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word stri
 			if advice := nonDrainsOn(args[0], target, list.Items); advice != nil {
 				return fmt.Errorf("nothing was changed, because %s is not drained, but %s", args[0], strings.Join(advice, "\nand "))
 			}
+			if (policy.Control{ID: args[0]}).Local() {
+				return fmt.Errorf("%s is not %s on this node; to end a break-glass drain, run the command on the node where it was made", args[0], word)
+			}
 			if len(others) == 0 {
 				return fmt.Errorf("%s is not %s; there are no drains, shares or forced states", args[0], word)
 			}
@@ -352,6 +355,12 @@ func warnOfDownServers(w io.Writer, ended []api.Control) {
 // one whose servers are gone.
 func printRecreation(w io.Writer, v api.Control) {
 	if v.Covers != nil && v.Covers.Count == 0 {
+		return
+	}
+
+	// Without its flags, the same command would drain the target on every node.
+	if v.Local {
+		cli.PrintNoUndo(w, "to drain the target on this node again, repeat the drain with --break-glass")
 		return
 	}
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web"
+	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -24,6 +25,23 @@ func TestUndrainNamesAnotherDrainOfTheTarget(t *testing.T) {
 	out, code := runLine(t, addr, "undrain "+controls[0].Id, "")
 	if code != 0 || !strings.Contains(out, controls[1].Id+" is another drain of region/us-east") {
 		t.Errorf("exit code %d: %s", code, out)
+	}
+}
+
+func TestUndrainOfAnotherNodesBreakGlassDrain(t *testing.T) {
+	t.Parallel()
+	addr := apiServer(t, loadedNode(t)).URL
+	if out, code := runLine(t, addr, "undrain local-leoldycd", ""); code != 1 || !strings.Contains(out, "on the node where it was made") {
+		t.Errorf("exit code %d, want 1 and the advice to use another node: %s", code, out)
+	}
+}
+
+func TestBreakGlassDrainIsNotRecreatedOnEveryNode(t *testing.T) {
+	t.Parallel()
+	var out strings.Builder
+	printRecreation(&out, api.Control{Id: "local-leoldycd", Action: "drain", Target: "region/us-east", Reason: "fire", Local: true})
+	if got := out.String(); strings.Contains(got, "Undo: meridian") || !strings.Contains(got, "--break-glass") {
+		t.Errorf("printed %q, want advice that names --break-glass, and no ordinary drain", got)
 	}
 }
 
