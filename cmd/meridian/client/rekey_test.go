@@ -151,4 +151,12 @@ func TestRekeyWarnsOfRemainingAdmins(t *testing.T) {
 			t.Errorf("the warning names %s: %t, want %t:\n%s", account, got, want, out)
 		}
 	}
+
+	// The warning can also use an older node's detail, so it does not show that this node sends the role.
+	out, _ = runLine(t, addr, "cluster rekey --dry-run -o json", "")
+	for _, role := range []string{"editor", "viewer"} {
+		if !regexp.MustCompile(`"role": ?"` + role + `"`).MatchString(out) {
+			t.Errorf("no exposed item has the role %s:\n%s", role, out)
+		}
+	}
 }
