@@ -17,14 +17,7 @@ const resultPromoted = "promoted"
 // Promotions returns the reports that are due for primaries that another server took over from. A report is due once
 // its TTL window has closed. pending reports whether other reports are not due yet.
 func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.EvacuationReport, pending bool) {
-	by := map[string][]policy.Departure{}
-	for _, dep := range d.Items {
-		if dep.Cause == policy.DeparturePromotion || (dep.Cause == string(policy.Drain) && replacedWhileDrained(s, dep)) {
-			id := fmt.Sprintf("p%d", dep.Index)
-			by[id] = append(by[id], dep)
-		}
-	}
-
+	by := promotionsByReport(s, d.Items)
 	for _, id := range slices.Sorted(maps.Keys(by)) {
 		if s.Reports.Has(id) {
 			continue
@@ -76,6 +69,36 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 	}
 
 	return due, pending
+}
+
+// promotionsByReport returns the departures that promotions caused, by the ID of their report.
+//
+// A node that was cut off records a promotion at a later index than the others, and may be the only one that gave the old
+// primary to some service. So all departures of a promotion get the lowest index that any of them has.
+func promotionsByReport(s *policy.State, departures []policy.Departure) map[string][]policy.Departure {
+	type promotion struct {
+		endpoint string
+		decided  int64
+	}
+
+	var promoted []policy.Departure
+	lowest := map[promotion]uint64{}
+	for _, dep := range departures {
+		if dep.Cause == policy.DeparturePromotion || (dep.Cause == string(policy.Drain) && replacedWhileDrained(s, dep)) {
+			p := promotion{dep.Endpoint, nanos(dep.DecidedAt)}
+			lowest[p] = min(cmp.Or(lowest[p], dep.Index), dep.Index)
+			promoted = append(promoted, dep)
+		}
+	}
+
+	byReport := map[string][]policy.Departure{}
+	for _, dep := range promoted {
+		dep.Index = lowest[promotion{dep.Endpoint, nanos(dep.DecidedAt)}]
+		id := fmt.Sprintf("p%d", dep.Index)
+		byReport[id] = append(byReport[id], dep)
+	}
+
+	return byReport
 }
 
 // replacedWhileDrained reports whether a drained endpoint departed because another primary took over from it. It

@@ -32,6 +32,35 @@ func TestPromotionIsDatedWhenTheWritersMoved(t *testing.T) {
 	}
 }
 
+// A node that is cut off may give the old primary to readers too, and learns of the promotion with a later change.
+func TestPromotionHasOneReport(t *testing.T) {
+	decided, reunion := time.Unix(1000, 0), time.Unix(1060, 0)
+	part := func(node string, index uint64, at time.Time) policy.NodeDeparture {
+		return policy.NodeDeparture{Node: node, Index: index, PublishedAt: at, MaxTTL: 5, ClosesAt: at.Add(6 * time.Second)}
+	}
+	departure := func(service string, nodes ...policy.NodeDeparture) policy.Departure {
+		return policy.Departure{
+			Service: service, Endpoint: "endpoint/db/a", Cause: policy.DeparturePromotion, By: "pool/db",
+			Index: nodes[0].Index, DecidedAt: decided, Nodes: nodes,
+		}
+	}
+
+	late := part("west", 14, reunion)
+	d := policy.Departures{Asked: []string{"east", "west"}, Items: []policy.Departure{
+		departure("ro.example.com", late),
+		departure("rw.example.com", part("east", 13, decided), late),
+	}}
+
+	reports, _ := Promotions(policy.NewState(), d, reunion.Add(time.Minute).UnixNano())
+	if len(reports) != 1 {
+		t.Fatalf("got %d reports, want 1: %+v", len(reports), reports)
+	}
+
+	if v := reports[0]; v.ID != "p13" || v.At.Published != reunion.UnixNano() || len(v.Missing) > 0 {
+		t.Errorf("got %s, published at %d, without %v; want p13, published by all at %d", v.ID, v.At.Published, v.Missing, reunion.UnixNano())
+	}
+}
+
 func TestRecoveryTimeLeavesOutOnlyTheLostSite(t *testing.T) {
 	s := policy.NewState()
 	s.Feature = feature.RealRuns

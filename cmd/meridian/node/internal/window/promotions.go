@@ -8,11 +8,16 @@ import (
 )
 
 // aheadOfPromotion reports whether an endpoint is its pool's replicated primary, but this node has already stopped
-// sending writers to it.
+// sending writers to it. A node that merely doubts the primary has not, unless the pool then refuses writers.
 func aheadOfPromotion(s *snapshot.Snapshot, endpoint string) bool {
 	pool, name := policy.SplitEndpointID(endpoint)
 	p, _ := s.State.Primaries.Get(pool)
-	return p.Endpoint == name && s.OverridesPrimary(pool)
+	if p.Endpoint != name || !s.OverridesPrimary(pool) {
+		return false
+	}
+
+	o, _ := s.State.Pools.Get(pool)
+	return s.Primary(pool).Endpoint != name || o.Spec.Unconfirmed == policy.UnconfirmedRefuse
 }
 
 // confirmPromotions returns the departures of old primaries that left this node's answers before their successors

@@ -48,6 +48,32 @@ func TestPromotionAfterFollowingTheManager(t *testing.T) {
 	}
 }
 
+// A node that only doubts the primary still sends writers to it, unless the pool refuses them.
+func TestPromotionAfterDoubtingThePrimary(t *testing.T) {
+	for unconfirmed, wantMoved := range map[string]bool{policy.UnconfirmedKeep: false, policy.UnconfirmedRefuse: true} {
+		t.Run(unconfirmed, func(t *testing.T) {
+			s := withPrimary(nodetest.State(1), "a", 1)
+			pool, _ := s.Pools.Get("web")
+			pool.Spec.Unconfirmed = unconfirmed
+			s.Pools.Set("web", pool)
+
+			w := newTrackerFixture(t)
+			w.publish(s)
+			for i, writers := range []steer.Writers{{Primary: "b"}, {Unconfirmed: true}} {
+				w.local = snapshot.Local{Writers: map[string]steer.Writers{"web": writers}, Generation: uint64(i + 1)}
+				w.publish(s)
+				w.advance(time.Second)
+			}
+
+			w.local = snapshot.Local{Generation: 3}
+			gone := w.publish(withPrimary(s, "b", 77))
+			if len(gone) != 1 || gone[0].movedAt.IsZero() == wantMoved {
+				t.Errorf("got the departures %+v, want one, with writers that left before it: %v", gone, wantMoved)
+			}
+		})
+	}
+}
+
 // A node may keep a dead endpoint as its last resort until its island verdicts on the others end.
 func TestVerdictDelayedByIslandVerdicts(t *testing.T) {
 	w := newTrackerFixture(t)
