@@ -6,8 +6,10 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"os"
 	"os/user"
 	"runtime"
+	"strconv"
 	"testing"
 )
 
@@ -40,6 +42,11 @@ func TestAddress(t *testing.T) {
 
 // TestConnOwner looks up the owner of IPv4 and IPv6 connections.
 func TestConnOwner(t *testing.T) {
+	var want string // a user ID without an account, as in a container, has no name
+	if me, err := user.LookupId(strconv.Itoa(os.Getuid())); err == nil {
+		want = me.Username
+	}
+
 	for _, addr := range []string{"127.0.0.1:0", "[::1]:0", ":0"} {
 		l, err := net.Listen("tcp", addr)
 		if err != nil {
@@ -65,8 +72,8 @@ func TestConnOwner(t *testing.T) {
 		defer s.Close()
 
 		account := WithConnOwner(context.Background(), s).Value(ownerKey).(func() string)()
-		if me, err := user.Current(); runtime.GOOS == "linux" && (err != nil || account != me.Username) {
-			t.Errorf("%s: %q, want %v (%v)", addr, account, me, err)
+		if runtime.GOOS == "linux" && account != want {
+			t.Errorf("%s: %q, want %q", addr, account, want)
 		}
 	}
 }
