@@ -311,12 +311,15 @@ func (env *recipeEnv) startPatroniRecipes(t *testing.T) []runningRecipe {
 	certificate, key := env.postgresTLSFiles(t)
 	stop := peertest.PgBouncer(t, hosts[us], port, peertest.Host, toPrimary, certificate, key)
 	peertest.PgBouncer(t, hosts[eu], port, peertest.Host, toPrimary, certificate, key)
-	mergeConfig(t, env.Cluster, recipeConfig(t, "poolers", hosts, map[int]int{6432: port}))
-	env.awaitPoolsUp(t, "orders", "pooler-us", "pooler-eu")
+	env.awaitPoolsUp(t, "orders")
 	env.awaitAnswers(t, ordersRW, inVirginia, first.Host)
 	env.awaitAnswers(t, ordersRO, inVirginia, p.Members[1].Host, p.Members[2].Host)
 	handedOver := func(t *testing.T) {
 		env.awaitAnswers(t, ordersRW, inVirginia, p.AwaitNewPrimary(t, first).Host)
+
+		// The poolers fail during a switchover and for some seconds after it, so its drain would have reported an outage.
+		mergeConfig(t, env.Cluster, recipeConfig(t, "poolers", hosts, map[int]int{6432: port}))
+		env.awaitPoolsUp(t, "pooler-us", "pooler-eu")
 	}
 	return []runningRecipe{{"patroni", handedOver, func(t *testing.T) {
 		old, _ := p.AwaitAll(t)
