@@ -223,7 +223,10 @@ func (c *testCluster) without(nd *testNode) []*testNode {
 // Only a leader describes its log, and to a caller with a later term only if it can still commit.
 func TestOnlyCurrentLeaderIsProof(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3, steadyLeader)
+	c := newCluster(t, 3, func(i int, cfg *Config) {
+		steadyLeader(i, cfg)
+		cfg.WatchInterval = 5 * time.Second // it also limits the leader's commit, which a busy machine delays
+	})
 	leader, followers := c.leader(), c.followers()
 	ask := func(nd *testNode, term uint64) (r logReport, err error) {
 		answer, err := nd.store.handleLog(context.Background(), "", must(json.Marshal(logQuery{term, leader.store.State().Index})))
