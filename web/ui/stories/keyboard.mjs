@@ -9,9 +9,8 @@ export default {
     await s.step('opening the login page writes nothing to the audit log', async () => {
       const logs = () =>
         Promise.all(
-          ['/audit', '/audit/node'].map(
-            async (path) =>
-              (await s.put('GET', path)).body.items.filter((e) => e.refused || e.kind === 'refused').length,
+          ['/audit', '/audit/node'].map(async (path) =>
+            (await s.put('GET', path)).body.items.filter((e) => e.refused || e.kind === 'refused'),
           ),
         )
       const before = await logs()

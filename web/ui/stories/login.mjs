@@ -88,6 +88,7 @@ export default {
       await s.field(page, 'Password').fill(password)
       await page.getByRole('button', { name: 'Log in' }).click()
       await s.sees(page.getByRole('heading', { name: 'Overview' }))
+      await page.close() // its requests would be refused, and reach the audit log during the next story
       await s.put('DELETE', '/users/on-call')
     })
   },
