@@ -17,7 +17,7 @@ VERSION ?= $(shell sh deploy/version.sh)
 FLAGS := $(shell cat deploy/goflags)
 export GOFLAGS := $(filter-out $(FLAGS),$(shell $(GO) env GOFLAGS)) $(FLAGS)
 export CGO_ENABLED = 0
-# The compiler and the linker collect garbage only near this limit, which saves about a quarter of their time.
+# The compiler, the linker and vet collect garbage only near this limit, which saves about a quarter of their time.
 LAZY_GC = -toolexec 'env GOGC=off GOMEMLIMIT=1GiB'
 
 # Node.js is needed only to change or check the UI. The binary embeds the committed web/ui/dist.zip.
@@ -136,10 +136,11 @@ test: ## the quick suite
 
 check: check-go check-ui ## formatting, vet, staticcheck, go.mod, and with npm the UI's types and unit tests
 
+# staticcheck needs more memory than LAZY_GC allows, so it gets a higher GOGC instead.
 check-go: ## only the checks of the Go code
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "gofmt would change:"; echo "$$out"; exit 1; }
-	$(GO) vet ./...
-	$(GO) tool staticcheck ./...
+	$(GO) vet $(LAZY_GC) ./...
+	$(if $(LAZY_GC),GOGC=400) $(GO) tool staticcheck ./...
 	$(GO) mod tidy -diff
 
 check-ui: $(if $(NPM),web/ui/node_modules/.installed) ## only the checks of the UI (needs npm)
