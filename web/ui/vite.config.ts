@@ -32,5 +32,6 @@ export default defineConfig({
   },
   server: { proxy },
   preview: { proxy, headers: { 'Content-Security-Policy': policy } },
-  test: { environment: 'jsdom', include: ['src/**/*.test.{ts,tsx}', 'stories/lib/*.test.mjs'] },
+  // vmThreads loads jsdom once for each worker, and still gives each file a window of its own.
+  test: { environment: 'jsdom', pool: 'vmThreads', include: ['src/**/*.test.{ts,tsx}', 'stories/lib/*.test.mjs'] },
 })
