@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,6 +59,32 @@ func TestPromotionHasOneReport(t *testing.T) {
 
 	if v := reports[0]; v.ID != "p13" || v.At.Published != reunion.UnixNano() || len(v.Missing) > 0 {
 		t.Errorf("got %s, published at %d, without %v; want p13, published by all at %d", v.ID, v.At.Published, v.Missing, reunion.UnixNano())
+	}
+}
+
+func TestRepeatedPromotionHasItsOwnReport(t *testing.T) {
+	departure := func(endpoint string, index uint64, seconds int64) policy.Departure {
+		at := time.Unix(seconds, 0)
+		return policy.Departure{
+			Endpoint: endpoint, Cause: policy.DeparturePromotion, By: "pool/db", Index: index, DecidedAt: at,
+			Nodes: []policy.NodeDeparture{{Node: "east", Index: index, PublishedAt: at, MaxTTL: 5, ClosesAt: at.Add(6 * time.Second)}},
+		}
+	}
+
+	d := policy.Departures{Asked: []string{"east"}, Items: []policy.Departure{
+		departure("endpoint/db/a", 13, 1000),
+		departure("endpoint/db/b", 14, 1100),
+		departure("endpoint/db/a", 15, 1200),
+	}}
+	reports, _ := Promotions(policy.NewState(), d, time.Unix(1300, 0).UnixNano())
+
+	var got []string
+	for _, v := range reports {
+		got = append(got, v.ID)
+	}
+
+	if want := []string{"p13", "p14", "p15"}; !slices.Equal(got, want) {
+		t.Errorf("got the reports %q, want %q", got, want)
 	}
 }
 
