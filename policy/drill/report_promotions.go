@@ -74,7 +74,7 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 // promotionsByReport returns the departures that promotions caused, by the ID of their report.
 //
 // A node that was cut off records a promotion at a later index than the others, and may be the only one that gave the old
-// primary to some service. So all departures of a promotion get the lowest index that any of them has.
+// primary to some service. So all departures of a promotion get the lowest index among the nodes that answered.
 func promotionsByReport(s *policy.State, departures []policy.Departure) map[string][]policy.Departure {
 	type promotion struct {
 		endpoint string

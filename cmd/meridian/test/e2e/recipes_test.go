@@ -60,7 +60,7 @@ func newRecipeEnv(t *testing.T, external *fakeResolver) *recipeEnv {
 // runningRecipe is a recipe whose configuration is loaded, with the checks for its rehearsal and its failures.
 type runningRecipe struct {
 	page           string
-	checkRehearsal func(t *testing.T) // checks the answers after the rehearsal; nil if they do not change
+	checkRehearsal func(t *testing.T) // checks the answers after the rehearsal, and loads what had to wait for it; may be nil
 	testFailures   func(t *testing.T) // breaks servers and checks the answers; nil if another recipe covers that
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 // aheadOfPromotion reports whether an endpoint is its pool's replicated primary, but this node has already stopped
-// sending writers to it. A node that merely doubts the primary has not, unless the pool then refuses writers.
+// sending writers to it. A node that only doubts the primary still sends writers to it, unless the pool refuses them.
 func aheadOfPromotion(s *snapshot.Snapshot, endpoint string) bool {
 	pool, name := policy.SplitEndpointID(endpoint)
 	p, _ := s.State.Primaries.Get(pool)
