@@ -136,7 +136,7 @@ test: ## the quick suite
 
 check: check-go check-ui ## formatting, vet, staticcheck, go.mod, and with npm the UI's types and unit tests
 
-# staticcheck needs more memory than LAZY_GC allows, so it gets a higher GOGC instead.
+# -toolexec does not apply to staticcheck, so it gets a higher GOGC instead, which about doubles its memory.
 check-go: ## only the checks of the Go code
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "gofmt would change:"; echo "$$out"; exit 1; }
 	$(GO) vet $(LAZY_GC) ./...
