@@ -24,7 +24,7 @@ LAZY_GC = -toolexec 'env GOGC=off GOMEMLIMIT=1GiB'
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
 .PHONY: build run ui docs site packages reproducible geo clean help
-.PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-black-box compile-race
+.PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-black-box
 .PHONY: test-slow test-slow-black-box test-slow-race test-raced-program test-unprivileged test-complete test-replay peers
 .PHONY: fuzz sim sim-clients sim-edges e2e rekey-test faults faults-lan faults-oceans upgrades-lan upgrades-oceans mixed-lan mixed-oceans
 .PHONY: recipes certificates anycast traffic current current-probes dnssec kubernetes ui-stories ui-stories-all terraform packages-test
@@ -188,9 +188,6 @@ LAST_RELEASE = $(shell sed -n 's/^var ReleasedCommits = .*"\(.*\)"}$$/\1/p' cmd/
 # The black-box tests build these programs themselves, and would otherwise compile them beside other tests' nodes.
 compile-black-box:
 	$(GO) build $(LAZY_GC) ./cmd/meridian $(PROVIDER)
-
-compile-race:
-	$(WITH_RACE) $(GO) test $(RACE) $(TEST_FLAGS) -c -o /dev/null $(RACED)
 
 # These behave differently without root: thread priorities, raw sockets, inherited sockets, programs and file owners.
 PRIVILEGED = -run 'Priority|ICMP|Socket|TestExec|GracefulRestart|TestRecover|TestNode|Local|DataDir|TestBackups'

@@ -31,7 +31,7 @@ func shell(t *testing.T, dir, script string) string {
 }
 
 func TestMakeHelpListsEveryTarget(t *testing.T) {
-	internal := []string{"compile-black-box", "compile-race"}
+	internal := []string{"compile-black-box"}
 	makefile := harness.ReadRepoFile(t, "Makefile")
 	phony := strings.Fields(strings.Join(regexp.MustCompile(`(?m)^\.PHONY:.*`).FindAllString(makefile, -1), " "))
 	help := shell(t, harness.Root, "make help")
