@@ -10,7 +10,7 @@ import (
 var version string
 
 // lastRelease is the newest release in CHANGELOG.md, which this package cannot embed. A test keeps the two equal.
-const lastRelease = "v0.8.0"
+const lastRelease = "v0.9.0"
 
 // buildVersion returns the program's version and its commit, which is empty if unknown.
 func buildVersion() (name, commit string) {

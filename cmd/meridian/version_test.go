@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 func TestLastReleaseFollowsChangelog(t *testing.T) {
@@ -14,6 +15,13 @@ func TestLastReleaseFollowsChangelog(t *testing.T) {
 	}
 	if want := "v" + newest[1]; lastRelease != want {
 		t.Errorf("set lastRelease in version.go to %s, the newest release in CHANGELOG.md", want)
+	}
+}
+
+func TestPreviousReleaseFollowsChangelog(t *testing.T) {
+	versions := regexp.MustCompile(`(?m)^## (Unreleased|\d+\.\d+\.0)`).FindAllStringSubmatch(harness.ReadRepoFile(t, "CHANGELOG.md"), 2)
+	if want := versions[1][1]; feature.PreviousRelease != want {
+		t.Errorf("feature.PreviousRelease is %s; set it to %s, and feature.Previous to the level of that release", feature.PreviousRelease, want)
 	}
 }
 

@@ -148,3 +148,10 @@ const (
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
 const Latest = Machines
+
+// PreviousRelease is the release before this version, and Previous is its level. This version runs beside no member with
+// a lower one. It still applies every lower level, because stored data can have any.
+const (
+	PreviousRelease = "0.9.0"
+	Previous        = 20
+)
