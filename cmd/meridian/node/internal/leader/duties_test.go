@@ -336,6 +336,43 @@ func TestFeatureLevelIsRaisedAfterDelay(t *testing.T) {
 	})
 }
 
+// A cluster that has skipped releases rises to the previous one's level at once, and waits for the newest as usual.
+func TestFeatureLevelRisesToTheFloorAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const floor = feature.Latest - 1
+		s := nodetest.State(2)
+		s.Feature, s.Cluster.ID = feature.Drill, "c"
+		l := newTestLeader(t, s)
+		l.Upgrade = &UpgradeTimer{Delay: 24 * time.Hour, Floor: floor}
+
+		for _, step := range []struct {
+			what      string
+			supported int // by the second member
+			after     time.Duration
+			want      int
+		}{
+			{"one member is still old", feature.Drill, 0, feature.Drill},
+			{"it runs the previous release", floor, 0, feature.Drill},
+			{"it runs this version", feature.Latest, 0, floor},
+			{"23 hours later", feature.Latest, 23 * time.Hour, floor},
+			{"a day later", feature.Latest, time.Hour, feature.Latest},
+		} {
+			l.Mu.Lock()
+			l.Current = l.Current.Clone()
+			m, _ := l.Current.Members.Get("m2")
+			m.Feature = step.supported
+			l.Current.Members.Set(m.ID, m)
+			l.Mu.Unlock()
+
+			time.Sleep(step.after)
+			l.raiseFeatureLevel(t.Context())
+			if got := l.Latest().Feature; got != step.want {
+				t.Errorf("%s: level = %d, want %d", step.what, got, step.want)
+			}
+		}
+	})
+}
+
 func TestRampKeepsToItsDuration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := nodetest.State(1)

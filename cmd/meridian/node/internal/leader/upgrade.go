@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -15,20 +16,26 @@ import (
 // it.
 type UpgradeTimer struct {
 	Delay time.Duration
+	// Floor is the level of the previous release. A cluster below it rises to it as soon as every member runs this
+	// version, because waiting would only allow a downgrade to a release that cannot run beside this one.
+	Floor int
 
 	mu        sync.Mutex
 	supported int
 	since     time.Time
 }
 
-// Update updates the timer. It returns the highest level that every member supports, and the time until that level is
-// due.
+// Update updates the timer. It returns the level that the cluster can rise to next, and the time until that is due.
 func (u *UpgradeTimer) Update(s *policy.State, now time.Time) (level int, in time.Duration) {
 	level, _ = s.SupportedFeatureLevel()
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if level != u.supported {
 		u.supported, u.since = level, now
+	}
+
+	if s.Feature < u.Floor && level == feature.Latest {
+		return u.Floor, 0
 	}
 	return level, max(0, u.Delay-now.Sub(u.since))
 }
@@ -44,8 +51,7 @@ func (u *UpgradeTimer) RaisedIn(s *policy.State, now time.Time) *units.Duration 
 // raiseFeatureLevel enables a feature level once every member has supported it for long enough.
 func (d *Duties) raiseFeatureLevel(ctx context.Context) {
 	s := d.State()
-	if in := d.Upgrade.RaisedIn(s, time.Now()); in != nil && *in == 0 {
-		level, _ := s.SupportedFeatureLevel()
+	if level, in := d.Upgrade.Update(s, time.Now()); s.Cluster.ID != "" && level > s.Feature && in == 0 {
 		d.Log.Info("raised the cluster's feature level: every member has supported it for long enough", "from", s.Feature, "to", level)
 		d.TryCommit(ctx, change.RaiseFeature{Level: level})
 	}
