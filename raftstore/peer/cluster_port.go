@@ -43,11 +43,9 @@ type Config struct {
 	Behind func(nodeID string) bool
 	// Agent reports whether the member at an address must be an agent rather than a node. Nil means that none is.
 	Agent func(addr string) bool
-	// Expect returns the ID of the member that must answer at an address, or "" for any member. It applies to
-	// connections that are dialled without an ID.
-	//
-	// Deprecated: Pass the ID to [Streams.Dial].
-	Expect func(addr string) (nodeID string)
+	// Screen returns an error if a member must be shut out for now, despite its valid certificate. It applies to each
+	// new connection and each incoming call, and may block for a few seconds. Nil shuts out none.
+	Screen func(ctx context.Context, nodeID string) error
 }
 
 // Port is a member's cluster port. It accepts and makes the TLS connections for Raft, calls and joins.
@@ -228,6 +226,9 @@ func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener
 	if err == nil && proto != protoCall && p.isRemoved(from.ID) { // calls get an error instead; see calls.serveHTTP
 		err = NotMemberError(from.ID)
 	}
+	if err == nil && proto != protoCall {
+		err = p.screen(ctx, from.ID)
+	}
 
 	if err != nil {
 		level := slog.LevelDebug // a rejected peer reconnects at once
@@ -305,9 +306,6 @@ func (p *Port) dial(ctx context.Context, expect, addr, proto string) (*tls.Conn,
 	id := p.identity.Load()
 	if id == nil {
 		return nil, time.Time{}, apierr.Errorf(apierr.Unavailable, "this node has not joined a cluster yet")
-	}
-	if expect == "" && p.cfg.Expect != nil {
-		expect = p.cfg.Expect(addr)
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)

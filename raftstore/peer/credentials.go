@@ -123,6 +123,6 @@ func (p *Port) verify(c Credentials, name string, use x509.ExtKeyUsage) error {
 // Reverify applies a change in the results of [Config.Verify] to the open connections. It closes the Raft streams that are
 // now refused, and makes further calls on new connections. Incoming calls are checked one by one anyway.
 func (p *Port) Reverify() {
-	p.streams.closeRefused()
+	p.streams.closeIf(func(other Credentials) bool { return p.verdict(other) == KeyRefused })
 	p.calls.resetClient()
 }

@@ -43,7 +43,7 @@ type JoinRequest struct {
 	Edge    bool  `json:"edge,omitempty"`    // the node gets no vote
 
 	// CheckMemory asks for a refusal with the code message.NoMemory if a node with so many bytes would leave the
-	// configuration little or no room. Earlier releases ignore it.
+	// configuration little or no room.
 	CheckMemory int64 `json:"checkMemory,omitempty"`
 
 	// Key is the join key that the joiner proved it knows. The server sets it, to support single-use tokens.

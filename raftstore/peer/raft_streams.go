@@ -47,13 +47,13 @@ func (s *Streams) Cut() {
 	}
 }
 
-// closeRefused closes the streams whose other end is no longer accepted.
-func (s *Streams) closeRefused() {
+// closeIf closes the streams whose other end matches.
+func (s *Streams) closeIf(matches func(other Credentials) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	for c := range s.conns {
-		if s.port.verdict(c.other) == KeyRefused {
+		if matches(c.other) {
 			c.abort()
 		}
 	}
@@ -96,7 +96,7 @@ func (s *Streams) Dial(id, addr string, timeout time.Duration) (net.Conn, error)
 	ctx, cancel := context.WithTimeout(connected, timeout)
 	defer cancel()
 
-	conn, expires, err := s.port.dial(ctx, id, addr, protoRaft)
+	conn, expires, err := s.port.dialScreened(ctx, id, addr, protoRaft)
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package peer
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -51,16 +52,20 @@ func (c *calls) init(p *Port) {
 // resetClient makes all further calls use new connections.
 func (c *calls) resetClient() {
 	for _, client := range []*atomic.Pointer[http.Transport]{&c.client, &c.apart} {
-		if before := client.Swap(c.newClient()); before != nil {
+		if before := client.Swap(newClient("", c.port.dialScreened)); before != nil {
 			before.CloseIdleConnections()
 		}
 	}
 }
 
-func (c *calls) newClient() *http.Transport {
+// A dialFunc is [Port.dial] or [Port.dialScreened].
+type dialFunc func(ctx context.Context, expect, addr, proto string) (*tls.Conn, time.Time, error)
+
+// newClient returns a client for calls to the member expect, or to any member if expect is "".
+func newClient(expect string, dial dialFunc) *http.Transport {
 	return &http.Transport{
 		DialTLSContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
-			conn, _, err := c.port.dial(ctx, "", addr, protoCall)
+			conn, _, err := dial(ctx, expect, addr, protoCall)
 			if err != nil {
 				return nil, &unsentError{err}
 			}
@@ -181,6 +186,13 @@ func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	name, ok := strings.CutPrefix(r.URL.Path, callPath)
 	if !c.authorize(w, r, name) {
 		return
+	}
+
+	if name != CallStatus {
+		if err := c.port.screen(r.Context(), from.ID); err != nil {
+			writeError(w, err)
+			return
+		}
 	}
 
 	c.mu.RLock()
