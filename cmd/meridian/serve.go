@@ -64,8 +64,11 @@ current binary and configuration file, and takes over once it is serving.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if checkOnly {
-				_, err := node.LoadConfig(file)
-				return err
+				cfg, err := node.LoadConfig(file)
+				if err != nil {
+					return err
+				}
+				return node.CheckVersions(cmd.Context(), *cfg)
 			}
 
 			var served atomic.Bool
@@ -108,6 +111,11 @@ current binary and configuration file, and takes over once it is serving.`,
 			defer stopHeap()
 
 			go manageHeap(heapCtx, memory) // before the state loads
+			if err := node.CheckVersions(cmd.Context(), *cfg); err != nil {
+				return err
+			}
+			node.RecordStart(*cfg, log)
+
 			version, _ := buildVersion()
 			options := node.Options{
 				Version: version, Memory: memory, Token: os.Getenv("MERIDIAN_TOKEN"), Log: log, Audit: logs.Direct(),
@@ -150,7 +158,7 @@ current binary and configuration file, and takes over once it is serving.`,
 	c.Flags().StringVar(&level, "log-level", "info", "debug, info, warn or error; audit entries are logged at every level")
 
 	// The package's script asks this before it restarts a node.
-	c.Flags().BoolVar(&checkOnly, "check", false, "only check the configuration file")
+	c.Flags().BoolVar(&checkOnly, "check", false, "only check the configuration file, and that no running voter is too old")
 	c.Flag("check").Hidden = true
 	return c
 }

@@ -32,10 +32,9 @@ create_files() {
 	done
 }
 
-# can_hand_over PID: the process supports SIGUSR2, and was started the way this package's unit starts it.
+# can_hand_over PID: the process was started the way this package's unit starts it.
 can_hand_over() {
-	grep -qsa MERIDIAN_PREDECESSOR "/proc/$1/exe" &&
-		grep -qszx /usr/bin/meridian "/proc/$1/cmdline" &&
+	grep -qszx /usr/bin/meridian "/proc/$1/cmdline" &&
 		grep -qs "^Uid:[[:space:]]*$(id -u meridian)[[:space:]]" "/proc/$1/status"
 }
 
@@ -66,7 +65,7 @@ upgrade_running_node() {
 		print_reload_error >&2
 		action=reload
 	else
-		# Unlike a reload, a restart with a broken file would leave no node.
+		# Unlike a reload, a restart with a broken file or beside an old voter would leave no node.
 		/usr/bin/meridian serve --check && control restart meridian.service && return 0
 		action=restart
 	fi

@@ -48,6 +48,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/versions"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
@@ -131,6 +132,7 @@ type Node struct {
 	peers        *rpc.Client
 	members      *membership.Manager
 	trust        *trust.Keeper
+	versions     *versions.Guard
 	keyring      *rekey.Keyring
 	leaders      *membership.LeaderTracker
 	freshness    *freshness.Tracker

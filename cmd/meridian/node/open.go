@@ -28,11 +28,13 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/versions"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -100,7 +102,7 @@ func newNode(cfg Config, opts Options) *Node {
 		cfg: cfg, opts: opts, log: opts.Log.With("node", cfg.Node), registry: prometheus.NewRegistry(),
 		wall: time.Now, created: time.Now(), dir: datadir.New(cfg.DataDir), events: events.New(cfg.Node),
 		resolver:     hostnames.NewResolver(cfg.Probing.Resolvers),
-		upgradeTimer: leader.UpgradeTimer{Delay: time.Duration(cfg.Cluster.UpgradeAfter)},
+		upgradeTimer: leader.UpgradeTimer{Delay: time.Duration(cfg.Cluster.UpgradeAfter), Floor: feature.Previous},
 	}
 
 	n.activity = &activity.Filter{Log: n.log, Redactor: &activity.Redactor{State: n.State, Secret: n.dir.Secret}}
@@ -283,8 +285,15 @@ func (n *Node) openListeners() (err error) {
 	n.apiListeners.OpenUnix(n.dir.Path(policy.SocketName), n.log)
 
 	n.trust = &trust.Keeper{Dir: n.dir, Log: n.log}
+	n.versions = &versions.Guard{
+		ID: n.id.Get, State: n.State, Log: n.log,
+		Ask: func(ctx context.Context, m policy.Member) (versions.Running, error) {
+			return versions.Ask(ctx, n.port, m.ID, n.members.AddressOf(m.ID, m.Cluster))
+		},
+		Disconnect: func(id string) { n.port.Disconnect(id) },
+	}
 	n.port, err = peer.New(peer.Config{
-		Listener: n.clusterListener, Logger: n.activity.Logger(), Verify: n.trust.Verify,
+		Listener: n.clusterListener, Logger: n.activity.Logger(), Verify: n.trust.Verify, Screen: n.versions.Screen,
 		Refuse: func(id string) bool { return find.IsRemoved(n.State(), id) },
 		Behind: func(id string) bool { return find.IsLeftBehind(n.State(), id) },
 		Agent:  func(addr string) bool { return find.IsAgentAddr(n.State(), addr) },

@@ -82,7 +82,7 @@ func (n *Node) connectCluster() {
 		SavedAhead: raftstore.SavedClockAhead(n.dir.Path(datadir.RaftDir)), OnState: n.applyState,
 		OnCommit: n.recordCommit, OnRestore: n.recorder.Tracker.NoteRestore, OnRemoved: n.vantage.UpdateProbes,
 		Lead: n.lead, Memory: n.opts.Memory, Admit: n.admission.Admit, CheckMemory: n.admission.CheckJoin, Trust: n.trust,
-		Answers: n.dnsReach.Answers, Reloaded: n.opts.Before != nil,
+		Answers: n.dnsReach.Answers, Reloaded: n.opts.Before != nil, Versions: n.versions,
 		AskAround: func(ctx context.Context) { n.link.AskAround(ctx) },
 	})
 
@@ -257,7 +257,7 @@ func (n *Node) connectStatus() {
 		Upgrade: &n.upgradeTimer, DNS: n.dns, DNSReach: n.dnsReach, Publisher: n.publisher, Outgoing: n.outgoing,
 		BreakGlass: n.breakGlass, Vantage: n.vantage, Crashes: n.crashes, Losses: n.losses, Admission: n.admission,
 		Stranded: n.stranded, Paths: n.paths, Split: n.split, EdgeSetting: n.edgeSetting, RefreshVotes: n.refreshVotes,
-		Wall: func() time.Time { return n.wall() },
+		Versions: n.versions, Wall: func() time.Time { return n.wall() },
 	}
 }
 

@@ -146,7 +146,7 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 		return vantage.HandleProbe(ctx, a.prober, a.findCheck, body)
 	})
 
-	a.port.Handle("status", func(context.Context, string, []byte) ([]byte, error) {
+	a.port.Handle(peer.CallStatus, func(context.Context, string, []byte) ([]byte, error) {
 		now := time.Now()
 		st := policy.MemberStatus{Member: a.ownRecord(), Reachable: true, Version: a.opts.Version, Certificate: alarms.CertificateStatus(a.port.Identity(), now)}
 		alarms.AddCrashLoop(&st.Amiss, a.crashes)

@@ -96,6 +96,11 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 		Digest: digest, At: s.Position(), Self: self, Nodes: find.Voters(s, ""), Checks: list.ChecksOf(from), Secrets: map[string]string{}, Roles: roles,
 		Failures: failures, Lookups: lookups, Outage: outage.ChecksOf(from),
 	}
+	for i := range a.Nodes {
+		if a.Nodes[i].ID == as.Vantage.ID() { // its record may still be that of the version before the upgrade
+			a.Nodes[i].Feature = feature.Latest
+		}
+	}
 	if slices.ContainsFunc(a.Checks, vantage.FollowsRedirects) {
 		a.Steered = as.Vantage.SteeredIn(s)
 	}

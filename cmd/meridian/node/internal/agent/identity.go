@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/versions"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -51,7 +52,7 @@ func (a *Agent) obtainIdentity(ctx context.Context) error {
 	}
 
 	began := time.Now()
-	return membership.RetryJoin(ctx, a.trust.NodeAddrs, func(addr string) (final bool, err error) {
+	err = membership.RetryJoin(ctx, a.trust.NodeAddrs, func(addr string) (final bool, err error) {
 		if err = a.joinAt(ctx, addr, reserved); err == nil {
 			return true, nil
 		}
@@ -62,6 +63,15 @@ func (a *Agent) obtainIdentity(ctx context.Context) error {
 		a.log.Warn("this agent has not joined yet; retrying", "error", err)
 		return false, err
 	})
+	if err != nil {
+		return err
+	}
+
+	if err := versions.CheckStart(ctx, a.dir, a.cfg.Cluster.Join); err != nil {
+		return fmt.Errorf("%w; this agent remains a member until you run meridian cluster remove %s", err, a.cfg.Node)
+	}
+	versions.RecordStart(a.dir, a.log)
+	return nil
 }
 
 // repairIdentity restores the agent's key and certificate from their copy, if they are damaged or half replaced.

@@ -32,6 +32,7 @@ const (
 	LocalTokenFile = localadmin.TokenFile
 	PassphraseFile = "backup.passphrase" // generated for a node whose backups name it
 
+	OldestPeerFile       = "oldest-peer"    // the lowest feature level beside which the version that last started runs
 	RemovedFile          = "removed-id"     // exists if this node was removed from its cluster; holds its ID
 	HistoryDir           = "history"        // the health history
 	WindowFile           = "windows.json"   // departures whose TTL windows must survive a restart

@@ -96,8 +96,8 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, former peer.Cre
 	if err := change.CheckProposal(s, body); err != nil { // the joiner retries, as the feature level may soon be raised
 		return peer.JoinReply{}, err
 	}
-	if r.Feature < s.Feature {
-		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "%s runs a version of Meridian that is too old to join: it supports feature level %d, but the cluster already uses the newer features of level %d; run the same version as the other nodes", r.NodeLabel, r.Feature, s.Feature)
+	if needed := max(s.Feature, feature.Previous); r.Feature < needed {
+		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "%s runs a version of Meridian that is too old to join: it supports feature level %d, but the cluster needs level %d; run the same version as the other nodes", r.NodeLabel, r.Feature, needed)
 	}
 	if was, ok := s.Members.Get(r.NodeID); ok && (was.Agent != r.Agent || was.Node != r.NodeLabel || m.mayBeRunning(was.ID)) {
 		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "another member has the id %s; start with an empty data directory", r.NodeID)

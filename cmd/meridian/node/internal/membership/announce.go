@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -106,6 +107,12 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 	}
 	if !ok || member.ID != from || m.Leaders.Leaderless() > 0 {
 		return nil, apierr.Errorf(apierr.Unavailable, "node %s asked to update its details, such as its addresses, but this node cannot record them: either the cluster has no leader, or the sender is not a known member; see meridian cluster status", from)
+	}
+
+	if member.Feature < feature.Previous { // it was downgraded, which its record does not show
+		if err := m.Versions.Check(ctx, record); err != nil {
+			return nil, err
+		}
 	}
 
 	// Members may not set these themselves.

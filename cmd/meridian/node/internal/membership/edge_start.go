@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/versions"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -33,7 +34,7 @@ func IsEdge(dir *datadir.Dir, stored *policy.State, setting bool) bool {
 type presence int
 
 const (
-	voterDown    presence = iota // its machine refuses connections
+	voterDown    presence = iota // its machine refuses connections, or it runs a version that is too old
 	voterSilent                  // it has no leader, or nothing comes back, which may be the fault of the site's link
 	voterRunning                 // it has a leader, or replies only to DNS queries
 )
@@ -95,6 +96,8 @@ func (m *Manager) lookAt(ctx context.Context, voter policy.Member) presence {
 	switch err := m.checkLed(ctx, voter.Cluster); {
 	case err == errLeaderless:
 		return voterSilent
+	case errors.Is(err, versions.ErrTooOld):
+		return voterDown
 	case err == nil, voter.ServesDNS() && m.Answers(ctx, voter):
 		return voterRunning
 	case errors.Is(err, syscall.ECONNREFUSED):

@@ -18,7 +18,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -133,22 +132,14 @@ func (e *Enrollment) Join(ctx context.Context, addr, token string, retrying func
 	}
 
 	e.Members = reply.Members
-	misread := func(m policy.Member) bool {
-		return m.ID == id && (m.Witness != e.Config.Witness || m.Edge != e.Config.Edge)
-	}
-	if slices.ContainsFunc(e.Members, misread) {
-		err := fmt.Errorf("the node at %s is too old to admit a witness or an edge; upgrade every member, and run meridian cluster upgrade", addr)
-		return 0, errors.Join(err, cancelJoin(ctx, port, addr, reply, key))
+	if err := checkVoters(ctx, addr, e.Config.Node, key, reply); err != nil {
+		return 0, err
 	}
 
 	limit, cancel := context.WithTimeout(ctx, enrollTimeout)
 	defer cancel()
 	if _, ok := port.AwaitCluster(limit); !ok {
-		if err := cancelJoin(ctx, port, addr, reply, key); err != nil {
-			return 0, fmt.Errorf("%w, and it remains a member until it joins or you run meridian cluster remove %s (%v)",
-				ErrNotCalled, e.Config.Node, err)
-		}
-		return 0, ErrNotCalled
+		return 0, cancelJoin(ctx, addr, e.Config.Node, key, reply, ErrNotCalled)
 	}
 
 	nodes = 1
@@ -200,35 +191,6 @@ func (e *Enrollment) request(ctx context.Context, addr, token string, r peer.Joi
 func lacksMemory(err error) bool {
 	refusal, ok := errors.AsType[*apierr.Error](err)
 	return ok && refusal.GetCode() == message.NoMemory
-}
-
-// callCancelJoin is the call by which a node takes back its admission. It would otherwise count as a lost vantage.
-const callCancelJoin = "cancel-join"
-
-// cancelJoin asks the node at addr to remove the member that it has just admitted, even if ctx is done.
-func cancelJoin(ctx context.Context, port *peer.Port, addr string, reply peer.JoinReply, key []byte) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), enrollTimeout)
-	defer cancel()
-
-	identity, err := peer.NewIdentity("", reply.ClusterID, reply.CA, reply.Certificate, key)
-	if err != nil {
-		return err
-	}
-
-	port.SetIdentity(identity)
-	_, err = port.Call(ctx, addr, callCancelJoin, nil)
-	return err
-}
-
-// handleCancelJoin removes the caller from the cluster, unless it has taken part.
-func (m *Manager) handleCancelJoin(ctx context.Context, from string, _ []byte) ([]byte, error) {
-	member, ok := m.State().Members.Get(from)
-	if !ok || member.Voter || m.ReportedRecently(from) {
-		return nil, apierr.Errorf(apierr.Conflict, "only a member that has never run can cancel its join")
-	}
-
-	_, err := m.ForceRemove(ctx, member, change.Change{Actor: "node/" + member.Node})
-	return nil, err
 }
 
 // Commit gives the prepared data to the owner of the data directory, and moves it into place. It generates the

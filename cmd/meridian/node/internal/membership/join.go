@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/versions"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -114,9 +115,16 @@ func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 	if err != nil {
 		return err
 	}
+	if m.State().Index == 0 { // a node with a state has had its first start
+		if err := checkVoters(ctx, addr, m.Config.Node, key, reply); err != nil {
+			return errors.Join(err, m.Dir.Remove(datadir.NextIDFile)) // the ID has been used
+		}
+	}
 	if err := m.Trust.Joined(id, key, reply); err != nil {
 		return err
 	}
+
+	versions.RecordStart(m.Dir, m.Log)
 	if err := errors.Join(m.Dir.Remove(datadir.RemovedFile), m.Dir.Remove(datadir.NextIDFile)); err != nil { // first, so that no ID is used twice
 		return err
 	}
@@ -177,7 +185,7 @@ func (m *Manager) requestJoin(ctx context.Context, addr string, r peer.JoinReque
 		case m.Token != "":
 			m.Log.Info("could not rejoin with this node's certificate; trying its token", "at", addr, "error", err)
 		case apierr.KindOf(err) == apierr.NotFound:
-			return nil, reply, apierr.Errorf(apierr.NotFound, "this node cannot rejoin the cluster without a token, because the node that it contacted is still starting or runs an older version; wait for that node or upgrade it, or start this node with MERIDIAN_TOKEN")
+			return nil, reply, apierr.Errorf(apierr.NotFound, "this node cannot rejoin the cluster without a token, because the node that it contacted is still starting; wait for that node, or start this node with MERIDIAN_TOKEN")
 		default:
 			m.CheckRemoved(err, addr)
 			return nil, reply, err
@@ -205,5 +213,5 @@ func (m *Manager) ShouldStopJoining(err error, began time.Time) bool {
 // JoinFailedPermanently reports whether a join error is permanent, given when the attempts began.
 func JoinFailedPermanently(err error, began time.Time) bool {
 	kind := apierr.KindOf(err)
-	return kind == apierr.Invalid || (kind == apierr.Conflict && time.Since(began) > LabelConflictTimeout)
+	return kind == apierr.Invalid || errors.Is(err, versions.ErrTooOld) || (kind == apierr.Conflict && time.Since(began) > LabelConflictTimeout)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/versions"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -75,6 +76,7 @@ type Deps struct {
 	Journal   *datadir.Journal
 	Port      *peer.Port
 	Trust     *trust.Keeper
+	Versions  *versions.Guard
 	Peers     *rpc.Client
 	Publisher Publisher
 	Reports   Reports

@@ -115,6 +115,7 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 	alarms.AddEdgeSetting(&a, svc.State().Members.Ref(svc.ID()), svc.EdgeSetting)
 	svc.Members.AddDeletionAlarm(&a)
 	svc.Members.AddRefusalAlarm(&a)
+	svc.Versions.AddAlarm(&a)
 	svc.Losses.AddAlarms(&a)
 	if !svc.Config.Edge { // a removed edge calls the others in turn, and the voters report it
 		alarms.AddRemovedCallers(svc.State(), svc.Clock.Now(svc.State()), svc.Port.RemovedCallers(), &a)

@@ -25,6 +25,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/versions"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
@@ -63,6 +64,7 @@ type Service struct {
 	Split     *split.Watcher
 	Losses    *losses.Watcher
 	Upgrade   *leader.UpgradeTimer
+	Versions  *versions.Guard
 	Admission *admission.Gate
 
 	// Serving and probing.
@@ -75,16 +77,13 @@ type Service struct {
 	Crashes    *crashloop.Guard
 }
 
-// callStatus is the call by which a node asks a member for its own status.
-const callStatus = "status"
-
 // callSite asks a voter only for its view of the other regions. The leader forwards it, and earlier releases do not know it.
 const callSite = "site"
 
 // RegisterHandlers registers the calls by which other nodes, and [Local], ask for the status.
 func (svc *Service) RegisterHandlers(port *peer.Port) {
 	port.Handle(callSite, rpc.JSONHandler(func(string, struct{}) *rpc.SiteView { return svc.Split.View() }))
-	port.Handle(callStatus, rpc.JSONHandler(func(from string, req rpc.StatusRequest) rpc.StatusReply {
+	port.Handle(peer.CallStatus, rpc.JSONHandler(func(from string, req rpc.StatusRequest) rpc.StatusReply {
 		if req.Withholding {
 			svc.DNSReach.Excuse(from)
 		}

@@ -1,0 +1,67 @@
+package versions
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// askTimeout is how long a member may take to name its version. It allows for a new connection between continents, and
+// a lost packet.
+const askTimeout = 3 * time.Second
+
+// ErrTooOld is wrapped by the errors that are caused by a member's version.
+var ErrTooOld = errors.New("this version runs only beside " + feature.PreviousRelease + " and later")
+
+// Running is what a running member says of itself. The keys are those of every release's reply to [peer.CallStatus].
+type Running struct {
+	Node    string `json:"node"`
+	Voter   bool   `json:"voter"`
+	Version string `json:"version"`
+	Level   int    `json:"able"` // 0 from 0.1.0
+}
+
+func (r Running) isTooOld() bool { return r.Level < feature.Previous }
+
+// Ask asks the member at addr what it runs. Unless id is empty, the member must have that ID.
+func Ask(ctx context.Context, port *peer.Port, id, addr string) (r Running, err error) {
+	err = call(ctx, port, id, addr, peer.CallStatus, &r)
+	return r, err
+}
+
+// call makes a call with an empty request, whatever the member's version.
+func call(ctx context.Context, port *peer.Port, id, addr, name string, out any) error {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+
+	reply, err := port.CallUnscreened(ctx, id, addr, name, []byte("{}"))
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(reply, out)
+}
+
+// maxNamed is how many members a message names.
+const maxNamed = 10
+
+// describe names members and their versions, as in "ns1 (v0.7.0) and ns2 (v0.8.0)".
+func describe(members []Running) string {
+	var names []string
+	for _, r := range members {
+		if r.Version == "" {
+			names = append(names, r.Node)
+		} else {
+			names = append(names, fmt.Sprintf("%s (%s)", r.Node, r.Version))
+		}
+	}
+
+	slices.Sort(names)
+	return message.Series(slices.Compact(names), maxNamed)
+}
