@@ -11,19 +11,13 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
-// A cluster of an earlier version admits a node of this version, is upgraded node by node, and then admits a node of
-// the earlier version. Both new nodes get Raft snapshots from the other version. Nodes of this version never serve an
+// A cluster of the previous release admits a node of this version, is upgraded node by node, and then admits a node of
+// the previous release. Both new nodes get Raft snapshots from the other version. Nodes of this version never serve an
 // outdated state.
 func TestFaultVersionsAreMixed(t *testing.T) {
-	tier.Long(t, "builds and runs every earlier release")
-	forEachRelease(t, testMixedVersions)
-}
-
-func testMixedVersions(t *testing.T, old string) {
-	t.Parallel() // every release is built before any of these goes on
+	old := previousBinary(t)
 	f := newFaultCluster(t, 3, old)
 	f.forceLogCompaction()
 	f.writeHistory()
@@ -43,7 +37,7 @@ func testMixedVersions(t *testing.T, old string) {
 		_ = p.Cmd.Process.Signal(syscall.SIGTERM)
 		<-p.Exited
 
-		// Across oceans, the earlier versions can need several rounds to elect a leader.
+		// Across oceans, the cluster can need several rounds to elect a leader.
 		harness.Eventually(t, 60*time.Second, "a change is made while the node is away", func() error {
 			return f.CallAPI(i, http.MethodPut, fmt.Sprintf("/zones/example.com/rrsets/u%d.example.com/A", n), "application/json", []byte(`{"ttl":60,"records":["192.0.2.9"]}`), nil)
 		})

@@ -2,24 +2,35 @@ package faults
 
 import (
 	"cmp"
+	"encoding/json"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
-// forEachRelease runs test with the binary of each released version.
-func forEachRelease(t *testing.T, test func(t *testing.T, old string)) {
-	for _, commit := range harness.ReleasedCommits {
-		t.Run(commit, func(t *testing.T) { test(t, releaseBinary(t, commit)) })
+// previousBinary returns the path of the previous release's binary.
+func previousBinary(t *testing.T) string {
+	binary := releaseBinary(t, harness.PreviousCommit)
+	out, err := exec.Command(binary, "version", "-o", "json").Output()
+
+	var version struct{ FeatureLevel int }
+	if err := errors.Join(err, json.Unmarshal(out, &version)); err != nil || version.FeatureLevel != feature.Previous {
+		t.Fatalf("harness.PreviousCommit has level %d (%v), but feature.Previous is %d", version.FeatureLevel, err, feature.Previous)
 	}
+	return binary
 }
 
 // releaseBinary returns the path of a released version's binary. It builds that once, in bin/releases or in the directory
-// MERIDIAN_RELEASES.
+// MERIDIAN_RELEASES. It leaves the test to the long tier.
 func releaseBinary(t *testing.T, commit string) string {
+	tier.Long(t, "builds and runs an earlier release")
+
 	dir := cmp.Or(os.Getenv("MERIDIAN_RELEASES"), filepath.Join(harness.Root, "bin", "releases"))
 	binary := filepath.Join(dir, "meridian-"+commit)
 	if _, err := os.Stat(binary); err == nil {

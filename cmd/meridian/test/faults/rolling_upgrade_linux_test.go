@@ -14,7 +14,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // upgradeCommands returns the upgrade commands in docs/operate/upgrade.md: for a node that can reload, for one that must
@@ -53,6 +54,19 @@ func (f *faultCluster) prepareMachine(i int, program string) {
 	f.install(i, program)
 }
 
+// runFromMachines prepares the machines of the running nodes, and restarts each from its own copy of program. A reload
+// starts whatever is installed there.
+func (f *faultCluster) runFromMachines(program string) {
+	f.T.Helper()
+	for i := range f.Nodes {
+		f.prepareMachine(i, program)
+		f.runDocumented(i, []string{"systemctl restart meridian"})
+		harness.Eventually(f.T, 60*time.Second, "the node is ready, and has a leader", func() error {
+			return errors.Join(f.checkReady(i), f.CheckVoters(len(f.Nodes)))
+		})
+	}
+}
+
 // install copies program to the path that node i starts from.
 func (f *faultCluster) install(i int, program string) {
 	f.T.Helper()
@@ -69,6 +83,13 @@ func (f *faultCluster) install(i int, program string) {
 	f.Must(errors.Join(err, out.Close()))
 }
 
+// stop shuts node i down, and waits until it has exited.
+func (f *faultCluster) stop(i int) {
+	f.T.Helper()
+	f.Must(f.Nodes[i].Cmd.Process.Signal(syscall.SIGTERM))
+	<-f.Nodes[i].Exited
+}
+
 // runDocumented runs commands from the documentation on node i's machine. It changes only the paths and the API
 // address, and emulates systemctl.
 func (f *faultCluster) runDocumented(i int, commands []string) {
@@ -78,8 +99,7 @@ func (f *faultCluster) runDocumented(i int, commands []string) {
 		switch line {
 		case "systemctl daemon-reload":
 		case "systemctl restart meridian":
-			f.Must(p.Cmd.Process.Signal(syscall.SIGTERM))
-			<-p.Exited
+			f.stop(i)
 			f.Start(i)
 		case "systemctl reload meridian":
 			f.Must(p.Cmd.Process.Signal(syscall.SIGUSR2))
@@ -97,20 +117,14 @@ func (f *faultCluster) runDocumented(i int, commands []string) {
 	}
 }
 
-// A cluster of an earlier version is upgraded as documented, while every node gets 200 queries a second. The nodes that
-// are not being upgraded lose no query, no name is denied, and a node can be downgraded until the last step. Each step
+// A cluster of the previous release is upgraded as documented, while every node gets 200 queries a second. The reloads
+// lose no query, a restart loses none at the other nodes, and a node can be downgraded until the last step. Each step
 // is followed by accepted and rejected writes, which must leave equal state hashes and an audit log that verifies.
 func TestFaultRollingUpgrade(t *testing.T) {
-	tier.Long(t, "builds and runs every earlier release")
-	forEachRelease(t, testRollingUpgrade)
-}
-
-func testRollingUpgrade(t *testing.T, old string) {
+	old := previousBinary(t)
 	reload, restart, finish := upgradeCommands(t)
 	f := newFaultCluster(t, 3, old)
-	for i := range f.Nodes {
-		f.prepareMachine(i, old)
-	}
+	f.runFromMachines(old)
 	others := func(i int) []int { return []int{(i + 1) % 3, (i + 2) % 3} }
 	awaitConverged := func(i int) {
 		t.Helper()
@@ -145,39 +159,29 @@ func testRollingUpgrade(t *testing.T, old string) {
 		}
 	}
 
+	all := f.startClientLoad(0, 1, 2)
 	for i := range f.Nodes {
-		step("upgraded", i, func() { f.runDocumented(i, restart) })
+		f.runDocumented(i, reload)
+		awaitConverged(i)
+		traffic()
+		awaitConverged(i)
 	}
+	harness.AssertNoFailedQueries(t, all())
+
 	step("gone back", 1, func() {
 		f.install(1, old)
 		f.runDocumented(1, []string{"systemctl restart meridian"})
 	})
-	grantReboots := []string{"token", "create", "servers", "--role", "sidecar", "--scope", "region/*", "--scope", "reboot/*"}
-	if !hasLatestLevel(old) {
-		if out, err := f.RunCLI(0, grantReboots...); err == nil || !strings.Contains(out, "feature level") {
-			t.Errorf("a new scope with an earlier version in the cluster: %v\n%s", err, out)
-		}
+	if feature.Previous < feature.Latest {
 		if out, err := f.RunCLI(0, "cluster", "upgrade", "--yes"); err == nil || !strings.Contains(out, f.Nodes[1].Name) {
 			t.Errorf("an upgrade with an earlier version in the cluster: %v\n%s", err, out)
 		}
 	}
 	step("upgraded again", 1, func() { f.runDocumented(1, restart) })
 
-	all := f.startClientLoad(0, 1, 2)
-	for i := range f.Nodes {
-		f.runDocumented(i, reload)
-		awaitConverged(i)
-	}
+	all = f.startClientLoad(0, 1, 2)
+	harness.Eventually(t, 60*time.Second, "every node has recorded its version", func() error { return f.checkRecordedLevels(0) })
 	f.runDocumented(0, []string{finish[0] + " --yes"})
-	harness.Eventually(t, 60*time.Second, "the members record their keys without a restart", func() error {
-		if out, err := f.RunCLI(0, "cluster", "rekey", "--dry-run"); err != nil { // it fails for a member without a key
-			return errors.New(out)
-		}
-		return nil
-	})
-	if out, err := f.RunCLI(0, grantReboots...); err != nil {
-		t.Errorf("a new scope after the upgrade: %v\n%s", err, out)
-	}
 	awaitConverged(0)
 	traffic()
 	awaitConverged(0)
@@ -193,8 +197,14 @@ func testRollingUpgrade(t *testing.T, old string) {
 		t.Errorf("after the upgrade: %v\n%s", err, out)
 	}
 
+	f.rekeyWithoutLoss()
+}
+
+// rekeyWithoutLoss replaces the keys of an upgraded cluster of three nodes, which must lose no query.
+func (f *faultCluster) rekeyWithoutLoss() {
+	t := f.T
 	t.Chdir(f.Dir) // for the backup
-	all = f.startClientLoad(0, 1, 2)
+	all := f.startClientLoad(0, 1, 2)
 	notBegun := regexp.MustCompile("has no leader|voter is silent|Nothing was changed")
 	harness.Eventually(t, time.Minute, "a rekey begins", func() error {
 		out, err := f.RunCLI(0, "cluster", "rekey", "--yes")
@@ -208,6 +218,21 @@ func testRollingUpgrade(t *testing.T, old string) {
 		return nil
 	})
 	harness.AssertNoFailedQueries(t, all())
+}
+
+// checkRecordedLevels returns nil if node i knows that every member supports this version's feature level.
+func (f *faultCluster) checkRecordedLevels(i int) error {
+	var st policy.ClusterStatus
+	if err := f.CallAPI(i, http.MethodGet, "/cluster", "", nil, &st); err != nil {
+		return err
+	}
+
+	for _, m := range st.Members {
+		if m.Feature != feature.Latest {
+			return fmt.Errorf("%s has the level %d", m.Node, m.Feature)
+		}
+	}
+	return nil
 }
 
 // sendInvalidChanges sends every node changes that regexp, cron and Meridian itself reject when the log is applied.

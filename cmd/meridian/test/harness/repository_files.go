@@ -52,6 +52,5 @@ func ReadRepoFile(t *testing.T, path string) string {
 	return string(b)
 }
 
-// ReleasedCommits lists the versions that clusters are upgraded from, oldest first. Nodes of the first one do not ask
-// for their peers' log positions when they start.
-var ReleasedCommits = []string{"9042cd6", "523836a", "ae45dfa", "0ac393c", "2cb4030", "28b444f2", "d3ad0b0b", "905939da", "6cf7dd76", "f28da286", "b1ec99f1"}
+// PreviousCommit is the commit of the previous release, which is the only one that this version runs beside.
+const PreviousCommit = "93ab5853"

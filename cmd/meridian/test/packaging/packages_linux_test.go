@@ -25,9 +25,9 @@ for version in 1.0.0 1.0.1; do
 done
 `
 
-// buildOldest leaves in $DIR/old.deb a package of the oldest supported version with its own unit, which has a dynamic
-// user and no reload.
-const buildOldest = `
+// buildByHand leaves in $DIR/old.deb a package of the previous release with the unit for an installation by hand, which
+// has a dynamic user.
+const buildByHand = `
 mkdir -p $DIR/src $DIR/old/DEBIAN $DIR/old/lib/systemd/system
 git archive $OLD | tar -x -C $DIR/src
 cd $DIR/src
@@ -60,17 +60,16 @@ func TestPackages(t *testing.T) {
 	t.Run("reload", func(t *testing.T) { failedReloads(bootDebian(t, base, dir)) })
 	t.Run("sandbox", func(t *testing.T) { sandboxExplainsItself(bootDebian(t, base, dir)) })
 	t.Run("previous", func(t *testing.T) {
-		latest := harness.ReleasedCommits[len(harness.ReleasedCommits)-1]
-		hostShell(t, harness.Root, buildPrevious, "DIR="+dir, "ARCH="+runtime.GOARCH, "OLD="+latest)
+		hostShell(t, harness.Root, buildPrevious, "DIR="+dir, "ARCH="+runtime.GOARCH, "OLD="+harness.PreviousCommit)
 		failedUpgradeFromRelease(bootDebian(t, base, dir))
 	})
 	t.Run("init", func(t *testing.T) { initAndJoin(t, base, dir) })
 	t.Run("sidecar", func(t *testing.T) { sidecarsUnderSystemd(t, base, dir) })
 	t.Run("reboots", func(t *testing.T) { rebootsUnderLoad(t, base, dir) })
 	t.Run("journal", func(t *testing.T) { journalAboveItsLimit(t, base, dir) })
-	t.Run("oldest", func(t *testing.T) {
-		hostShell(t, harness.Root, buildOldest, "DIR="+dir, "ARCH="+runtime.GOARCH, "OLD="+harness.ReleasedCommits[0])
-		debFromOldest(bootDebian(t, base, dir))
+	t.Run("by-hand", func(t *testing.T) {
+		hostShell(t, harness.Root, buildByHand, "DIR="+dir, "ARCH="+runtime.GOARCH, "OLD="+harness.PreviousCommit)
+		debOverOtherUnit(bootDebian(t, base, dir))
 	})
 	t.Run("anycast", func(t *testing.T) { anycastGrace(bootDebian(t, base, dir)) })
 	t.Run("rpm", func(t *testing.T) { rpmLifeCycle(t, base, dir) })
@@ -231,8 +230,8 @@ func debLifeCycle(d *debian) {
 	d.expect("echo left=$(find /etc /usr -name '*meridian*').", "left=.")
 }
 
-// debFromOldest upgrades from the oldest supported version to the current packages.
-func debFromOldest(d *debian) {
+// debOverOtherUnit upgrades to the current packages from a node that they must restart, because another unit runs it.
+func debOverOtherUnit(d *debian) {
 	d.expect(`dpkg -i /mnt/old.deb; dpkg -x /mnt/1.0.0/*.deb /opt
 		install -D -m 0640 /opt/usr/share/meridian/node.yaml /etc/meridian/node.yaml; systemctl enable --now meridian`, "")
 	harness.Eventually(d.t, time.Minute, "the old version takes a zone", func() error { // it reports ready too early

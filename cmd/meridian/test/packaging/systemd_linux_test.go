@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// buildPrevious leaves the packages of the latest release, with its own unit and scripts, in $DIR/previous.
+// buildPrevious leaves the packages of the previous release, with its own unit and scripts, in $DIR/previous.
 const buildPrevious = `
 PATH=$PWD/bin/tools:$PATH
 mkdir $DIR/previous-src
@@ -87,7 +87,7 @@ func (d *debian) failUpgrade(running string) {
 	d.awaitCheck("No problems found")
 }
 
-// failedUpgradeFromRelease has the latest release, which reports no failed reload, meet the current package.
+// failedUpgradeFromRelease has the previous release meet the current package.
 func failedUpgradeFromRelease(d *debian) {
 	d.installAndServe("previous")
 	d.withoutLoss(func() { d.failUpgrade("0.0.1") })
