@@ -6,73 +6,65 @@ import (
 	"strings"
 )
 
-// An apiList maps a package's path and a declaration, such as "func Parse" or
-// "field Config.Pools", to the declaration's type.
-type apiList map[string]map[string]string
+// An apiList maps a declaration, such as "func NewClient" or "field Config.Pools", to its type.
+type apiList map[string]string
 
-// A describer writes types in a form that moves and renames do not change.
+// A describer writes types in a form that renames do not change.
 type describer struct {
-	// names has the name under which each of the module's defined types was released.
+	// names has the name under which each of the package's defined types was released.
 	names map[*types.TypeName]string
 	// implied also lists the weaker forms of a member: a value method as a
 	// pointer method, and a direct field as a promoted one.
 	implied bool
 }
 
-// describe lists the exported API of pkgs. If released is not nil, the result
+// describe lists the exported API of pkg. If released is not nil, the result
 // is for comparison with it: a type that a released name now refers to through
 // an alias is written under that released name.
-func describe(pkgs packageSet, released apiList) apiList {
+func describe(pkg *types.Package, released apiList) apiList {
 	d := describer{names: map[*types.TypeName]string{}, implied: released != nil}
-	for path, pkg := range pkgs {
-		for _, name := range pkg.Scope().Names() {
-			obj, ok := pkg.Scope().Lookup(name).(*types.TypeName)
-			if !ok || !obj.Exported() {
-				continue
-			}
+	for _, name := range pkg.Scope().Names() {
+		obj, ok := pkg.Scope().Lookup(name).(*types.TypeName)
+		if !ok || !obj.Exported() {
+			continue
+		}
 
-			defined := !obj.IsAlias()
-			if released != nil {
-				_, defined = released[path]["type "+name]
-			}
-			if named, ok := types.Unalias(obj.Type()).(*types.Named); ok && defined {
-				d.names[named.Obj()] = path + "." + name
-			}
+		defined := !obj.IsAlias()
+		if released != nil {
+			_, defined = released["type "+name]
+		}
+		if named, ok := types.Unalias(obj.Type()).(*types.Named); ok && defined {
+			d.names[named.Obj()] = apiPath + "." + name
 		}
 	}
 
-	api := apiList{}
-	for path, pkg := range pkgs {
-		list := map[string]string{}
-		api[path] = list
-		for _, name := range pkg.Scope().Names() {
-			obj := pkg.Scope().Lookup(name)
-			if !obj.Exported() {
-				continue
-			}
+	list := apiList{}
+	for _, name := range pkg.Scope().Names() {
+		obj := pkg.Scope().Lookup(name)
+		if !obj.Exported() {
+			continue
+		}
 
-			switch obj := obj.(type) {
-			case *types.Const:
-				list["const "+name] = d.format(obj.Type())
-			case *types.Var:
-				list["var "+name] = d.format(obj.Type())
-			case *types.Func:
-				list["func "+name] = d.format(obj.Type())
-			case *types.TypeName:
-				if named, ok := types.Unalias(obj.Type()).(*types.Named); ok && d.names[named.Obj()] == path+"."+name {
-					d.addType(list, obj)
-				} else {
-					list["alias "+name] = d.format(obj.Type())
-				}
+		switch obj := obj.(type) {
+		case *types.Const:
+			list["const "+name] = d.format(obj.Type())
+		case *types.Var:
+			list["var "+name] = d.format(obj.Type())
+		case *types.Func:
+			list["func "+name] = d.format(obj.Type())
+		case *types.TypeName:
+			if named, ok := types.Unalias(obj.Type()).(*types.Named); ok && d.names[named.Obj()] == apiPath+"."+name {
+				d.addType(list, obj)
+			} else {
+				list["alias "+name] = d.format(obj.Type())
 			}
 		}
 	}
-
-	return api
+	return list
 }
 
 // addType lists a defined type with its fields and methods.
-func (d describer) addType(list map[string]string, obj *types.TypeName) {
+func (d describer) addType(list apiList, obj *types.TypeName) {
 	name, typ := obj.Name(), types.Unalias(obj.Type())
 	params := d.formatTypeParams(obj.Type().(interface{ TypeParams() *types.TypeParamList }).TypeParams())
 	switch u := typ.Underlying().(type) {

@@ -1,17 +1,10 @@
-// Package compat tests that programs written against released versions of
-// Meridian's Go packages still compile. It has only tests, and reads the other
-// packages as source instead of importing them. Start at released_test.go.
+// Package compat tests that programs written against a release of web/api still compile. No other Go package has that
+// promise. The package has only tests. Start at released_test.go.
 //
-// Each file in testdata lists every exported name of one released commit:
-// package-level names, fields and methods, with their types. A name may move
-// or be renamed if an alias or forwarder stays in deprecated.go. Names may be
-// added, and interfaces may gain methods.
+// testdata/api.txt lists every exported name of the latest release: package-level names, fields and methods, with their
+// types. A type may be renamed if an alias stays. Names may be added, and interfaces may gain methods.
 //
-// To generate the list for a release, add its commit to TestReleasedAPI, unpack
-// it, and pass its directory to the test:
+// At a release, this command checks the list, and then adds the new names:
 //
-//	mkdir /tmp/28b444f2 && git archive 28b444f2 | tar -x -C /tmp/28b444f2
-//	go test ./cmd/meridian/test/compat -run TestReleasedAPI -generate /tmp/28b444f2
-//
-// Never generate the list again just to make the test pass.
+//	go test ./cmd/meridian/test/compat -record
 package compat

@@ -2,93 +2,97 @@ package compat
 
 import (
 	"flag"
+	"go/importer"
+	"go/token"
+	"go/types"
+	"io"
 	"maps"
 	"os"
-	"path/filepath"
-	"runtime"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 )
 
-var generate = flag.String("generate", "", "write testdata/COMMIT.txt from the source tree in this `directory`, named COMMIT")
+var record = flag.Bool("record", false, "if the test passes, write the present names to "+listFile)
 
-const releasedHeader = "# The exported API of a release. Generated: see ../doc.go. DO NOT EDIT.\n"
+const (
+	module  = "github.com/meridian-gtm/meridian/"
+	apiPath = "web/api"
+
+	listFile   = "testdata/api.txt"
+	listHeader = "# The exported names of web/api in the latest release. Generated: see ../doc.go. DO NOT EDIT.\n"
+)
 
 // TestReleasedAPI checks that every released name still exists with the same type.
 func TestReleasedAPI(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("the lists are of the API on Linux")
-	}
-	if *generate != "" {
-		writeList(t, filepath.Base(*generate), loadModule(t, *generate))
+	pkg, released := loadAPI(t), readList(t)
+	current := describe(pkg, released)
+
+	for _, name := range slices.Sorted(maps.Keys(released)) {
+		if got, ok := current[name]; !ok {
+			t.Errorf("%s is gone", name)
+		} else if want := released[name]; got != want {
+			t.Errorf("%s was released as %s, and is now %s", name, want, got)
+		}
 	}
 
-	pkgs := loadModule(t, "../../../..")
-	for _, commit := range []string{"2cb4030", "28b444f2", "d3ad0b0b", "905939da", "6cf7dd76", "f28da286", "b1ec99f1"} {
-		t.Run(commit, func(t *testing.T) {
-			released := readList(t, commit)
-			compare(t, released, describe(pkgs, released))
-		})
+	if *record && !t.Failed() {
+		writeList(t, describe(pkg, nil))
 	}
 }
 
-func listFile(commit string) string { return filepath.Join("testdata", commit+".txt") }
-
-func compare(t *testing.T, released, current apiList) {
-	for _, path := range slices.Sorted(maps.Keys(released)) {
-		if current[path] == nil {
-			t.Errorf("package %s is gone", path)
-			continue
-		}
-
-		for _, name := range slices.Sorted(maps.Keys(released[path])) {
-			if got, ok := current[path][name]; !ok {
-				t.Errorf("%s: %s is gone; keep it in deprecated.go", path, name)
-			} else if want := released[path][name]; got != want {
-				t.Errorf("%s: %s was released as %s, and is now %s", path, name, want, got)
-			}
-		}
-	}
-}
-
-func writeList(t *testing.T, commit string, pkgs packageSet) {
-	var b strings.Builder
-	b.WriteString(releasedHeader)
-	api := describe(pkgs, nil)
-	for _, path := range slices.Sorted(maps.Keys(api)) {
-		b.WriteString("\npackage " + path + "\n")
-		for _, name := range slices.Sorted(maps.Keys(api[path])) {
-			b.WriteString(name + ": " + api[path][name] + "\n")
-		}
-	}
-
-	if err := os.WriteFile(listFile(commit), []byte(b.String()), 0o644); err != nil {
+// loadAPI returns the declarations of web/api, as the compiler has exported them.
+func loadAPI(t *testing.T) *types.Package {
+	// go test does not see what go list reads. Opening the directory makes a changed file invalidate a cached result.
+	if _, err := os.ReadDir("../../../../" + apiPath); err != nil {
 		t.Fatal(err)
 	}
-}
 
-func readList(t *testing.T, commit string) apiList {
-	text, err := os.ReadFile(listFile(commit))
+	cmd := exec.Command("go", "list", "-export", "-f", "{{.Export}}", module+apiPath)
+	cmd.Stderr = os.Stderr
+	archive, err := cmd.Output()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	api := apiList{}
-	var names map[string]string
-	for _, line := range strings.Split(strings.TrimPrefix(string(text), releasedHeader), "\n") {
-		if path, ok := strings.CutPrefix(line, "package "); ok {
-			names = map[string]string{}
-			api[path] = names
-		} else if name, typ, ok := strings.Cut(line, ": "); ok && names != nil {
-			names[name] = typ
-		} else if line != "" {
-			t.Fatalf("%s: bad line %q", listFile(commit), line)
-		}
+	open := func(string) (io.ReadCloser, error) { return os.Open(strings.TrimSpace(string(archive))) }
+	pkg, err := importer.ForCompiler(token.NewFileSet(), "gc", open).Import(module + apiPath)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return pkg
+}
+
+func writeList(t *testing.T, list apiList) {
+	var b strings.Builder
+	b.WriteString(listHeader)
+	for _, name := range slices.Sorted(maps.Keys(list)) {
+		b.WriteString(name + ": " + list[name] + "\n")
 	}
 
-	if len(api) == 0 {
-		t.Fatalf("%s is empty", listFile(commit))
+	if err := os.WriteFile(listFile, []byte(b.String()), 0o644); err != nil {
+		t.Fatal(err)
 	}
-	return api
+}
+
+func readList(t *testing.T) apiList {
+	text, err := os.ReadFile(listFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	list := apiList{}
+	for line := range strings.Lines(strings.TrimPrefix(string(text), listHeader)) {
+		name, typ, ok := strings.Cut(strings.TrimSuffix(line, "\n"), ": ")
+		if !ok {
+			t.Fatalf("%s: bad line %q", listFile, line)
+		}
+		list[name] = typ
+	}
+
+	if len(list) == 0 {
+		t.Fatalf("%s is empty", listFile)
+	}
+	return list
 }

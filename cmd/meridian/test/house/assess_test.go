@@ -36,9 +36,7 @@ func TestHouseGradesOnce(t *testing.T) {
 		}
 
 		for file, match := range grepSource(t, p.Dir, rawGrade) {
-			if !strings.HasSuffix(file, "deprecated.go") {
-				t.Errorf("%s judges endpoints or pools by itself (%s): ask policy/assess", file, match)
-			}
+			t.Errorf("%s judges endpoints or pools by itself (%s): ask policy/assess", file, match)
 		}
 	}
 }
