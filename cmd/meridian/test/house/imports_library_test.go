@@ -12,6 +12,7 @@ var libraryImports = importRules{
 	"policy/tail":               {},
 	"policy/textfile":           {},
 	"policy/cowtree":            {},
+	"policy/cowtree/gen":        {},
 	"policy/dnszone":            {"policy/cowtree", "policy/internal/statehash"},
 	"policy/units":              {"policy/apierr", "policy/dnszone", "policy/internal/jsonform"},
 	"policy/querystats":         {"policy/units"},
