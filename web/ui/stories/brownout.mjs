@@ -1,7 +1,6 @@
 /** A region that fails half of its requests, and the report of a real failover. */
 export default {
   title: 'an unreliable region is named with its rate, and a failover is reported under Incidents',
-  long: 'waits over a minute for an incident and an unreliable region',
   variants: true,
   fresh: true,
   async run(s) {

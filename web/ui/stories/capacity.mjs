@@ -6,7 +6,6 @@ import { bin } from './lib/world.mjs'
 
 export default {
   title: 'capacity bars and moves, the forecast of a drain, its tail, and the loads of a report',
-  long: 'waits for load measurements, a drain and a drill',
   variants: true,
   fresh: true,
   async run(s) {

@@ -5,7 +5,6 @@ export const weighted = {
 
 export default {
   title: 'propose, review, canary, publish and roll back a weight', order: 6,
-  long: 'takes a draft through review, canaries and rollbacks',
   async run(s) {
     await s.put('PUT', '/services/shop.example.com', weighted)
     for (const name of ['anna', 'bob']) await s.put('POST', '/users', { name, role: 'editor', password: `${name}-has-a-password` })

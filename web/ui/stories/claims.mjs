@@ -8,7 +8,6 @@ const heading = (page) => page.locator('h1').locator('..')
 
 export default {
   title: 'practice runs, a missed target and unprobed endpoints look like what they are',
-  long: 'waits for a practice run and a real drill',
   variants: true,
   order: 9,
   async run(s) {

@@ -5,7 +5,6 @@ import { forms } from './lib/forms.mjs'
 
 export default {
   title: 'gradual and scheduled drains, share, force, and safety rules',
-  long: 'takes most of a minute to try every kind of control',
   fresh: true,
   variants: true,
   async run(s) {

@@ -7,7 +7,6 @@ import { bin } from './lib/world.mjs'
 
 export default {
   title: 'all that is copied works in a shell', order: 10,
-  long: 'waits for a practice run, then runs each copied command in a shell',
   async run(s) {
     await s.step('something of each kind is there', async () => {
       await s.put('PUT', '/drill-plans/copied', { name: 'copied', title: "it's a plan", steps: [{ name: 'a', drain: ['region/eu-central'] }, { name: 'b', window: true }], practice: true })

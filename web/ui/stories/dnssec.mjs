@@ -16,7 +16,6 @@ const records = (name, ...more) => ({
 
 export default {
   title: 'sign a zone, roll its key and unsign it',
-  long: 'signs, rolls and unsigns a zone in its own demo',
   fresh: true,
   variants: true,
   order: 5,

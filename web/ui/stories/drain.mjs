@@ -11,6 +11,7 @@ async function seconds(timer) {
 
 export default {
   title: 'a drain counts down to "safe to power off", apart from faults',
+  gate: true,
   order: 4,
   variants: true,
   async run(s) {

@@ -1,7 +1,6 @@
 /** A drill from the wizard to its report; one that wants an approval and is aborted; one that only practises. */
 export default {
   title: 'a drill from the wizard to its report, and one that is aborted', variants: true, order: 8,
-  long: 'waits for a practice run and two real drills',
   async run(s) {
     await s.put('POST', '/users', { name: 'carl', role: 'operator', password: 'carl-has-a-password' })
     const page = await s.login()

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 
 export default {
   title: 'a dual-stack server has the name and the state that the node gives it',
-  long: 'needs a demo of its own',
   fresh: true,
   async run(s) {
     const page = await s.login()

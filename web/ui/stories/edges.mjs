@@ -32,7 +32,6 @@ function addEdgeWindows(list) {
 
 export default {
   title: 'with a hundred members, those that have a problem come first',
-  long: 'checks a rare layout: a cluster of a hundred members',
   variants: true,
   async run(s) {
     const page = await s.login()

@@ -1,7 +1,6 @@
 /** A region whose probes pass while its real requests fail. */
 export default {
   title: 'a region that fails its real requests is named, and can be drained',
-  long: 'waits in its own demo for real requests to fail',
   fresh: true,
   async run(s) {
     const page = await s.login()

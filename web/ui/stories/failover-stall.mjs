@@ -4,7 +4,6 @@ import { createServer } from 'node:http'
 
 export default {
   title: 'a step of a real failover that stalls says so, and can be skipped during its call',
-  long: 'waits a minute for a step to stall',
   variants: true,
   fresh: true,
   order: 9,

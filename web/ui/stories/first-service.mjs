@@ -4,7 +4,6 @@ import { forms } from './lib/forms.mjs'
 
 export default {
   title: 'create a service with two pools in an empty cluster',
-  long: 'empties its own demo, then waits for a new service to be probed',
   fresh: true,
   variants: true,
   order: 20,

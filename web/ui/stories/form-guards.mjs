@@ -23,6 +23,7 @@ const monitors = [
 
 export default {
   title: 'forms keep unsaved work, never overwrite, and respect roles and review rules',
+  gate: true,
   fresh: true,
   order: 20,
   async run(s) {

@@ -4,7 +4,6 @@ import { forms } from './lib/forms.mjs'
 
 export default {
   title: 'create, edit and delete a region, monitor, pool, endpoint, service and drill plan',
-  long: 'takes most of a minute to fill in the form of each kind',
   variants: true,
   async run(s) {
     const page = await s.login()

@@ -4,7 +4,6 @@ const polled = ['/api/v1/cluster', '/api/v1/status'] // by the header
 
 export default {
   title: 'an idle page reads nothing but what the header polls',
-  long: 'watches a page through several polls',
   fresh: true,
   async run(s) {
     const page = await s.login()

@@ -3,7 +3,6 @@ import { createServer } from 'node:http'
 
 export default {
   title: 'the leader is lost in the middle: banner, read only, recovery', world: 'cluster', fresh: true,
-  long: 'kills and restarts three real nodes, and waits for elections',
   async run(s) {
     const { body } = await s.put('GET', '/cluster')
     const leader = s.world.nodes.find((n) => n.name === body.leader)

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 
 export default {
   title: 'an outage drill from the button on a region to its report',
-  long: 'waits for a whole outage drill',
   order: 8,
   async run(s) {
     const page = await s.login()

@@ -4,7 +4,6 @@ import { forms } from './lib/forms.mjs'
 
 export default {
   title: 'pasted input works like clean input, or the error names the cause',
-  long: 'needs its own demo for rare kinds of input',
   fresh: true,
   order: 20,
   async run(s) {

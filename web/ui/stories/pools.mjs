@@ -1,7 +1,6 @@
 /** A pool that still has a working server, but fewer than it needs. */
 export default {
   title: 'a pool below its minAvailable is down, and its region only degraded',
-  long: 'needs its own demo for one rare state of a pool',
   fresh: true,
   async run(s) {
     const page = await s.login()

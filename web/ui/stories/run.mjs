@@ -108,7 +108,7 @@ async function attempt(s, again) {
 const began = Date.now()
 const results = new Results(short ? 'gate' : 'long', process.env.MERIDIAN_RESULTS)
 for (const s of stories) {
-  if (short && !wanted.length && s.long) results.add(s.name, { outcome: 'skip', output: `long tier: ${s.long}` })
+  if (short && !wanted.length && !s.gate) results.add(s.name, { outcome: 'skip', output: 'long tier: run make ui-stories-all' })
   else results.add(s.name, await runWithRepeat(({ again }) => attempt(s, again)))
 }
 await browser.close()

@@ -149,7 +149,6 @@ async function tell(s) {
 
 export default {
   title: 'add, replace, drain and remove the servers that three services share',
-  long: 'tries every edit of a server, in its own demo',
   fresh: true,
   variants: true,
   order: 21,

@@ -5,7 +5,6 @@ import { forms } from './lib/forms.mjs'
 
 export default {
   title: 'templates, inside answers, cloud regions, several YAML documents, owners and a token for servers',
-  long: 'tries many rarer features, in its own demo',
   fresh: true,
   variants: true,
   async run(s) {

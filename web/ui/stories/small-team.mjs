@@ -20,7 +20,6 @@ function wording() {
 
 export default {
   title: 'a small team sees servers, and a page whose node is silent turns grey',
-  long: 'takes over a minute on three real nodes, and silences one',
   world: 'emptyCluster',
   fresh: true,
   async run(s) {

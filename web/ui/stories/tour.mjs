@@ -6,7 +6,6 @@ import { places, settled } from './lib/places.mjs'
 
 export default {
   title: 'every page on a screen and on a phone, and what no other story clicks', order: 11,
-  long: 'checks every page at two widths',
   async run(s) {
     const receiver = createServer((_, res) => res.end()).listen(0, '127.0.0.1').unref()
     await once(receiver, 'listening')

@@ -29,7 +29,6 @@ function startBind(dir, key) {
 
 export default {
   title: 'TSIG keys, an outgoing transfer and a secondary zone, against BIND',
-  long: 'needs BIND, and waits for zone transfers',
   fresh: true,
   variants: true,
   async run(s) {

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 
 export default {
   title: 'undo one revision, with a preview',
-  long: 'needs its own demo, because it adds a review rule',
   variants: true,
   fresh: true,
   order: 18,

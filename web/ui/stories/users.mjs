@@ -26,7 +26,6 @@ function flaws() {
 
 export default {
   title: 'the overview and Health put failures first, and the map shows them',
-  long: 'breaks a region of its own demo, and waits for services to fail',
   variants: true,
   fresh: true,
   async run(s) {
