@@ -24,7 +24,7 @@ LAZY_GC = -toolexec 'env GOGC=off GOMEMLIMIT=1GiB'
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
 .PHONY: build run ui docs site packages reproducible geo clean help
-.PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-black-box
+.PHONY: test check check-go check-ui test-all test-units test-black-box test-race gate-tests compile-black-box
 .PHONY: test-slow test-slow-black-box test-slow-race test-raced-program test-unprivileged test-complete test-replay peers
 .PHONY: fuzz sim sim-clients sim-edges e2e rekey-test faults faults-lan faults-oceans upgrades-lan upgrades-oceans mixed-lan mixed-oceans
 .PHONY: recipes certificates anycast traffic current current-probes dnssec kubernetes ui-stories ui-stories-all terraform packages-test
@@ -107,10 +107,9 @@ folders = $(patsubst %/,%,$(sort $(dir $(shell grep -rlE --include '$2' --exclud
 MODULE = github.com/meridian-gtm/meridian
 
 # The tests of BLACK_BOX start the built program. Those of WITH_NODES start that, nodes in their own process, or other
-# servers. The quick suite runs only a part of SHORTENED.
+# servers.
 BLACK_BOX = $(filter ./cmd/meridian/test/%,$(call mentioning,harness\.Main))
 WITH_NODES = ./raftstore ./dnsserver ./cmd/meridian/node $(call mentioning,(harness|peertest)\.[A-Z])
-SHORTENED = $(call mentioning,testing\.Short|(tier|harness|peertest)\.[A-Z]) $(PROVIDER)
 PROVIDER = ./cmd/terraform-provider-meridian
 
 # run_tests returns the command that tests the given packages. Flags of go test can follow it.
@@ -126,7 +125,7 @@ VERBOSE = $(if $(MERIDIAN_RESULTS),,-v)
 # provider, whose libraries take a minute. Packages start in the order given, so the longest come first.
 QUICK_NODES = ./raftstore ./cmd/meridian/test/e2e
 QUICK_FIRST = ./web ./cmd/meridian/node ./probes
-NOT_QUICK = $(addprefix %/test/,bench conformance dnssec faults kubernetes packaging terraform ttlwindow) $(PROVIDER)
+NOT_QUICK = $(addprefix %/test/,bench conformance dnssec faults kubernetes packaging released terraform ttlwindow) $(PROVIDER)
 QUICK = $(QUICK_FIRST) $(filter-out $(QUICK_FIRST) $(QUICK_NODES) $(NOT_QUICK),$(call tested,./...))
 
 test: ## the quick suite
@@ -146,18 +145,27 @@ check-go: ## only the checks of the Go code
 check-ui: $(if $(NPM),web/ui/node_modules/.installed) ## only the checks of the UI (needs npm)
 	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'Skipped: the checks and unit tests of the UI, because Node.js 26 or npm is not installed.')
 
+# After the quick suite, the gate runs the tests that call tier.Gate, in the packages of MARKED.
+MARKED = $(call mentioning,^\s*tier\.Gate\W)
+GATE_TESTS = $(shell awk -F '[ (]' '/^func / { name = $$2 } /^\ttier\.Gate/ { print name }' $(wildcard $(MARKED:%=%/*_test.go)))
+ONLY_MARKED = -run '$(subst $() ,|,$(GATE_TESTS:%=^%$$))'
+
 # The gate runs these with the race detector, and the long tier every package that starts goroutines.
-RACED = $(call tested,./raftstore/... ./dnsserver/... ./probes/... ./cmd/meridian/node/...)
+RACED = $(call tested,./raftstore/... ./dnsserver/...)
 WITH_GOROUTINES = $(filter $(call tested,./...),$(call folders,^\s*go \w|\.Go\W|AfterFunc|httptest\.New\w*Server,*.go))
 
-test-long: ## the gate: in full, what the quick suite skips or shortens, except the packages of the next two targets
-	@$(call run_tests,$(filter-out $(BLACK_BOX) $(RACED),$(SHORTENED)))
+gate-tests: ## name the tests that are marked for the gate
+	@printf '%s\n' $(GATE_TESTS)
 
-test-black-box: compile-black-box ## the gate: the tests that start the built program
-	@$(call run_tests,$(BLACK_BOX))
+test-units: ## the gate: the unit tests that the quick suite leaves out
+	@$(TESTRUN) -units '$(filter $(NOT_QUICK),$(call tested,./...))' -- $(TEST_FLAGS) -short; first=$$?; \
+	$(TESTRUN) -units '$(filter-out $(BLACK_BOX),$(MARKED))' -- $(TEST_FLAGS) $(ONLY_MARKED) && exit $$first
 
-test-race: ## the gate: raftstore, dnsserver, probes and the node, with the race detector if you have a C compiler
-	@$(if $(RACE),,echo 'Skipped: the race detector, because there is no C compiler.')
+test-black-box: build ## the gate: the marked tests that start the built program
+	@$(call run_tests,$(filter $(BLACK_BOX),$(MARKED))) $(ONLY_MARKED)
+
+test-race: ## the gate: raftstore and dnsserver, with the race detector if you have a C compiler
+	@$(if $(RACE),,echo 'Skipped: the race detector, because a C compiler is not installed.')
 	@$(WITH_RACE) $(call run_tests,$(RACED)) $(RACE)
 
 test-all: peers ## the quick suite and the next three targets, which is most of .ci/run all; takes hours
@@ -171,19 +179,17 @@ test-slow-black-box: compile-black-box ## the long tier: the tests that start th
 	@$(LONG) $(call black_box,$(FOLDERS)) -timeout 180m
 
 # The tests of policy are mostly computation, which the race detector makes ten times slower, so they run with -short.
-SLOW_RACED = $(filter-out $(BLACK_BOX),$(sort $(RACED) $(WITH_GOROUTINES)))
+SLOW_RACED = $(filter-out $(BLACK_BOX),$(sort $(RACED) $(call tested,./probes/... ./cmd/meridian/node/...) $(WITH_GOROUTINES)))
 
 test-slow-race: ## the long tier: the race detector on every package that starts goroutines
-	@$(if $(RACE),,echo 'Skipped: the race detector, because there is no C compiler.')
+	@$(if $(RACE),,echo 'Skipped: the race detector, because a C compiler is not installed.')
 	@$(WITH_RACE) $(call run_tests,$(filter ./policy%,$(SLOW_RACED))) $(RACE) -short; first=$$?; \
 	$(LONG) $(WITH_RACE) $(call run_tests,$(filter-out ./policy%,$(SLOW_RACED))) $(RACE) && exit $$first
 
 # A raced node is several times slower, so these are tests that allow much time.
 test-raced-program: ## failovers, drains, a rekey and an upgrade, against a program with the race detector (needs a C compiler; the upgrade needs root)
-	@[ -n '$(RACE)' ] || { echo 'Skipped: the race detector, because there is no C compiler.'; exit; }; \
-	$(LONG) MERIDIAN_TEST_RACE=1 $(call black_box,e2e faults) -run '^TestFailoverAndDrain$$|^TestE2ERealFailover$$|^TestE2EEdges$$|^TestRekey$$/^plain$$|^TestFaultRollingUpgrade$$/$(LAST_RELEASE)'
-
-LAST_RELEASE = $(shell sed -n 's/^var ReleasedCommits = .*"\(.*\)"}$$/\1/p' cmd/meridian/test/harness/repository_files.go)
+	@[ -n '$(RACE)' ] || { echo 'Skipped: the race detector, because a C compiler is not installed.'; exit; }; \
+	$(LONG) MERIDIAN_TEST_RACE=1 $(call black_box,e2e faults) -run '^TestFailoverAndDrain$$|^TestE2ERealFailover$$|^TestE2EEdges$$|^TestRekey$$/^plain$$|^TestFaultRollingUpgrade$$'
 
 # The black-box tests build these programs themselves, and would otherwise compile them beside other tests' nodes.
 compile-black-box:
@@ -247,13 +253,13 @@ ui-stories: build $(if $(NPM),web/ui/node_modules/.installed) ## the gate's stor
 ui-stories-all: build $(if $(NPM),web/ui/node_modules/.installed) ## every story of the UI, on each screen or on those in SCREENS, as in SCREENS=390-dark
 	$(call stories,$(SCREENS:%=--variant=%))
 
-faults: ## check clients' answers while machines die, lose their disks and are upgraded from each release, on a LAN and across oceans (as root, with iproute2 and nftables); keeps the releases that it builds in bin/releases, or in MERIDIAN_RELEASES
+faults: ## check clients' answers while machines die, lose their disks and are upgraded, on a LAN and across oceans (as root, with iproute2 and nftables); keeps the releases that it builds in bin/releases, or in MERIDIAN_RELEASES
 	@$(MAKE) --no-print-directory -k faults-lan upgrades-lan mixed-lan faults-oceans upgrades-oceans mixed-oceans
 
 # Each of these parts of faults takes under an hour.
 ON_LAN = $(LONG) $(call black_box,faults) $(VERBOSE) -timeout 90m
 ON_OCEANS = MERIDIAN_FAULTS=oceans $(ON_LAN)
-UPGRADES = 'TestFaultVersionsAreMixed|TestFaultRollingUpgrade'
+UPGRADES = 'TestFaultVersionsAreMixed|TestFaultRollingUpgrade|TestFaultVersionIsSkipped'
 
 faults-lan: ## a part of faults: those without earlier releases, on a LAN
 	$(ON_LAN) -skip $(UPGRADES)
@@ -261,13 +267,13 @@ faults-lan: ## a part of faults: those without earlier releases, on a LAN
 faults-oceans: ## the same across oceans
 	$(ON_OCEANS) -run TestFault -skip $(UPGRADES)
 
-upgrades-lan: ## a part of faults: a rolling upgrade from each release, on a LAN
-	$(ON_LAN) -run TestFaultRollingUpgrade
+upgrades-lan: ## a part of faults: a rolling upgrade from the previous release, and one that skips a release, on a LAN
+	$(ON_LAN) -run 'TestFaultRollingUpgrade|TestFaultVersionIsSkipped'
 
 upgrades-oceans: ## the same across oceans
-	$(ON_OCEANS) -run TestFaultRollingUpgrade
+	$(ON_OCEANS) -run 'TestFaultRollingUpgrade|TestFaultVersionIsSkipped'
 
-mixed-lan: ## a part of faults: Raft snapshots between this version and each release, on a LAN
+mixed-lan: ## a part of faults: Raft snapshots between this version and the previous release, on a LAN
 	$(ON_LAN) -run TestFaultVersionsAreMixed
 
 mixed-oceans: ## the same across oceans

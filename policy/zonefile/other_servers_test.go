@@ -68,7 +68,7 @@ func findTool(t *testing.T, tool, debian string) string {
 			return path
 		}
 	}
-	t.Skipf("%s is missing (Debian package %s): not compared with it", tool, debian)
+	t.Skipf("%s is not installed (Debian: apt-get install %s)", tool, debian)
 	return ""
 }
 

@@ -27,7 +27,7 @@ const Host = "127.69.7.1"
 func Program(t testing.TB, name string, more ...string) string {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("not in the quick suite; run .ci/run, or go test without -short")
+		t.Skip("long tier: starts a node or another server, or is slow; run go test without -short")
 	}
 
 	for _, dir := range slices.Concat(currentDirs(), more, []string{"/usr/sbin", "/usr/bin", "/usr/local/bin"}) {
@@ -82,7 +82,7 @@ func lookupUser(t testing.TB, name string) (uid, gid int, ok bool) {
 
 	u, err := user.Lookup(name)
 	if err != nil {
-		t.Skipf("there is no user %s, as whom the server would run", name)
+		t.Skipf("the server of the user %s is not installed", name)
 	}
 
 	uid, _ = strconv.Atoi(u.Uid)

@@ -62,7 +62,7 @@ func TestClosingFailsNoRequest(t *testing.T) {
 		t.Run(kind+"-newest", func(t *testing.T) {
 			program := filepath.Join(harness.Root, newest)
 			if _, err := os.Stat(program); err != nil {
-				t.Skipf("%s is missing; .ci/install e2e installs it", newest)
+				t.Skipf("%s is not installed; .ci/install e2e installs it", newest)
 			}
 			drainUnderBrowsers(shared.forTest(t), token, kind, program)
 		})

@@ -1,6 +1,7 @@
 package house
 
 import (
+	"strconv"
 	"errors"
 	"maps"
 	"os"
@@ -58,19 +59,46 @@ func TestWorkflowsRunEveryGroup(t *testing.T) {
 	}
 }
 
-// The gate repeats in full only the packages that the Makefile finds shortened, by the names of these helpers. Another
-// helper that skips in the quick suite would take its callers out of the gate.
-func TestOnlyKnownHelpersShortenTests(t *testing.T) {
-	known := []string{"cmd/meridian/test/tier", "cmd/meridian/test/harness", "probes/peertest"}
-	shortens := regexp.MustCompile(`testing\.Short|meridian/test/(tier|harness)"|peertest\.(Program|Start|New|Postgres|PgBouncer)`)
+// The Makefile finds the gate's tests by this mark, so one in a helper or a subtest would leave them out of the gate.
+func TestGateMarksAreInTestFunctions(t *testing.T) {
+	marked := shell(t, harness.Root, "make --no-print-directory gate-tests")
+	calls := shell(t, harness.Root, `grep -rhE --include '*.go' --exclude-dir node_modules --exclude-dir bin '^\s*tier\.Gate\(' .`)
 
-	for _, p := range listPackages(t) {
-		if p.Name == "main" || slices.Contains(known, p.path()) {
-			continue
+	names := strings.Fields(marked)
+	if want := strings.Count(calls, "\n") + 1; len(names) != want {
+		t.Errorf("the Makefile finds %d of the %d calls of tier.Gate; call it at the top of the test function", len(names), want)
+	}
+	for _, name := range names {
+		if !strings.HasPrefix(name, "Test") {
+			t.Errorf("%s calls tier.Gate, but is no test", name)
 		}
+	}
+}
 
-		for file, match := range grepSource(t, p.Dir, shortens) {
-			t.Errorf("%s uses %s; add its package to SHORTENED in the Makefile, and to this test", file, match)
+func TestMissingServersFailTheRun(t *testing.T) {
+	const (
+		debian = "  unbound is not installed; .ci/install names the packages\n"
+		conda  = "  tofu is not installed; .ci/install names the packages\n"
+		step   = "Skipped: the race detector, because a C compiler is not installed.\n"
+		other  = "  long tier: takes minutes\n      probes: TestRedis\n"
+	)
+
+	for _, c := range []struct {
+		report     string
+		micromamba bool
+		want       string // the line that is named, or "" if the run passes
+	}{
+		{other, true, ""},
+		{other + debian, false, debian},
+		{step, false, step},
+		{conda, false, ""},
+		{conda, true, conda},
+	} {
+		cmd := bash(t, ".ci/missing", strconv.FormatBool(c.micromamba))
+		cmd.Stdin = strings.NewReader("Skipped:\n" + c.report + "\nFailed: a test that prints that dig is not installed\n")
+		out, err := cmd.Output()
+		if (err == nil) != (c.want == "") || !strings.Contains(string(out), c.want) {
+			t.Errorf("%q with micromamba = %t: %v, want a failure only for %q:\n%s", c.report, c.micromamba, err, c.want, out)
 		}
 	}
 }

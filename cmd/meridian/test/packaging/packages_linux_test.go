@@ -41,10 +41,11 @@ dpkg-deb -Znone --build ../old ../old.deb
 func TestPackages(t *testing.T) {
 	tier.Long(t, "builds the packages, and installs and boots Debian")
 
+	if os.Geteuid() != 0 {
+		t.Skip("this test needs root")
+	}
 	for _, tool := range []string{"debootstrap", "systemd-nspawn", "rpm", "skopeo", "umoci"} {
-		if _, err := exec.LookPath(tool); err != nil || os.Geteuid() != 0 {
-			t.Skip("this test needs root, and: apt-get install debootstrap systemd-container rpm skopeo umoci")
-		}
+		harness.RequireProgram(t, tool)
 	}
 
 	dir := t.TempDir()

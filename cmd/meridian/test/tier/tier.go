@@ -1,10 +1,10 @@
-// Package tier lets a test state where it runs. A test without a mark is in the gate, which every change must pass. The
-// long tier runs every night and before a release. To run a test of either tier:
+// Package tier lets a test state where it runs. The gate, which every change must pass, consists of `make test` and the
+// tests that are marked with [Gate]. The long tier runs all tests in full, every night and before a release. To run a
+// test of either tier:
 //
 //	MERIDIAN_TIER=long go test -run TestName ./package
 //
-// The package is outside any internal directory only because tests all over the module import it. It is not part of
-// the released API.
+// The package is outside any internal directory only because tests all over the module import it.
 package tier
 
 import (
@@ -32,7 +32,7 @@ func IsLong() bool {
 	return selected && !testing.Short()
 }
 
-// Long leaves the test to the long tier. reason says why it cannot be in the gate.
+// Long leaves the test to the long tier, and out of a plain go test too. reason says what takes so long.
 func Long(t testing.TB, reason string) {
 	t.Helper()
 	if !IsLong() {
@@ -49,12 +49,22 @@ func LongWithRace(t testing.TB, reason string) {
 	}
 }
 
-// NotQuick leaves the test out of `make test`, but not out of the gate. It is for tests that take more than a few
-// seconds. The helpers that start nodes or other servers call it themselves.
-func NotQuick(t testing.TB) {
+// Gate leaves the test out of `make test`, and has the gate run it in full. It is for unit tests that take more than a
+// few seconds, for tests of access and of released data, and for the few black-box tests of the main promises. Call it in
+// the test function itself, where the Makefile finds it.
+func Gate(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("not in the quick suite; run .ci/run, or go test without -short")
+	}
+}
+
+// NotQuick leaves the test to the long tier, unless it is marked with [Gate]. A plain go test still runs it. The helpers
+// that start nodes or other servers call it themselves.
+func NotQuick(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("long tier: starts a node or another server, or is slow; run go test without -short")
 	}
 }
 

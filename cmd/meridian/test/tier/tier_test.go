@@ -26,6 +26,7 @@ func TestMarks(t *testing.T) {
 	defer setShort(t, testing.Short())
 
 	marks := map[string]func(testing.TB){
+		"Gate":         Gate,
 		"NotQuick":     NotQuick,
 		"Long":         func(t testing.TB) { Long(t, "slow") },
 		"LongWithRace": func(t testing.TB) { LongWithRace(t, "slow") },
@@ -35,6 +36,8 @@ func TestMarks(t *testing.T) {
 		mark, tier     string
 		short, skipped bool
 	}{
+		{"Gate", "", true, true},
+		{"Gate", "", false, false},
 		{"NotQuick", "", true, true},
 		{"NotQuick", "", false, false},
 		{"Long", "", false, true},
