@@ -87,7 +87,7 @@ func TestAbstainsWhenNothingAnswers(t *testing.T) {
 		n := &fakeNetwork{up: map[string]bool{"b:7300": true, "c:7300": true}, tries: map[string]int{}}
 		sampled, ok := 4, 0
 		r := newReferences(t, n, ReferencesConfig{Answers: func() (int, int) { return sampled, ok }})
-		r.SetTargets([]string{"b:7300", "tcp://c:7300"})
+		r.SetPeers("", peersAt("b:7300", "tcp://c:7300"))
 		wantAbstaining(t, r, false, "before the first attempt")
 
 		withRunning(t, r, func() {
@@ -103,7 +103,7 @@ func TestAbstainsWhenNothingAnswers(t *testing.T) {
 			wantAbstaining(t, r, false, "one endpoint answers")
 			ok = 0
 			wantAbstaining(t, r, true, "nobody again")
-			r.SetTargets([]string{"b:7300", "c:7300", "d:7300"})
+			r.SetPeers("", peersAt("b:7300", "c:7300", "d:7300"))
 			wantAbstaining(t, r, false, "a member that was not tried yet")
 			time.Sleep(3 * time.Second)
 			wantAbstaining(t, r, true, "the new member hangs")
@@ -122,7 +122,7 @@ func TestConfiguredReferencesReplaceDefaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := &fakeNetwork{up: map[string]bool{"192.0.2.7:443": false, "b:7300": true}, tries: map[string]int{}}
 		r := newReferences(t, n, ReferencesConfig{Targets: []string{"tcp://192.0.2.7:443"}, Answers: func() (int, int) { return 5, 5 }})
-		r.SetTargets([]string{"b:7300"})
+		r.SetPeers("", peersAt("b:7300"))
 
 		withRunning(t, r, func() {
 			time.Sleep(2 * time.Second)
@@ -217,4 +217,12 @@ func TestReferenceOverTCP(t *testing.T) {
 	if !r.Abstaining() {
 		t.Error("a closed port answered")
 	}
+}
+
+// peersAt returns members whose regions are unknown, with the given cluster addresses.
+func peersAt(addresses ...string) (members []policy.Member) {
+	for _, a := range addresses {
+		members = append(members, policy.Member{Cluster: a})
+	}
+	return members
 }

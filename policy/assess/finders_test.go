@@ -52,7 +52,7 @@ func TestTextComesFromKindAndCause(t *testing.T) {
 	d.overload("us")
 
 	const want = "pool/us is overloaded: it carries 160% of its capacity"
-	if found := d.assess().Overloads(); len(found) != 1 || found[0].Text != want {
+	if found := withCode(Overloaded, d.assess().detectedInUse()); len(found) != 1 || found[0].Text != want {
 		t.Errorf("got %+v, want the text %q", found, want)
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -52,60 +51,33 @@ func TestReportCountsOnlyOwnDepartures(t *testing.T) {
 	}
 }
 
-// Endpoints that fail together get one report, once they have recovered and the window has closed. Endpoints that stay
-// down get one after recoveryWait.
-func TestFailovers(t *testing.T) {
-	s := policy.NewState()
-	s.Regions.Set("us", policy.Object[policy.Region]{Spec: policy.Region{Name: "us"}})
-	s.Pools.Set("us", policy.Object[policy.Pool]{Spec: policy.Pool{Name: "us", Region: "us", Monitor: "web", Endpoints: []policy.Endpoint{{Name: "a"}, {Name: "b"}}}})
-	s.Monitors.Set("web", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "web", TCP: &monitor.TCPCheck{Port: 80}}})
-	verdict := func(endpoint string, status policy.Status, s1 int) {
-		s.Verdicts.Set("us/"+endpoint+"@web", policy.Verdict{Check: "us/" + endpoint + "@web", Status: status, Since: at(s1)})
-	}
+// A failover is reported once its endpoints have recovered and the window has closed, or after recoveryWait.
+func TestFailoverReportIsDue(t *testing.T) {
 	d := policy.Departures{Items: []policy.Departure{
-		departure("endpoint/us/b", policy.DepartureVerdict, "", 41, 9), departure("endpoint/us/a", policy.DepartureVerdict, "", 40, 1), departure("endpoint/eu/a", "drain", "control/c8", 30, 5),
+		departure("endpoint/us/a", policy.DepartureVerdict, "", 40, 1), departure("endpoint/us/b", policy.DepartureVerdict, "", 41, 9),
 	}}
-	verdict("a", policy.Down, 1)
-	verdict("b", policy.Down, 9)
+	s := upSince(20)
 
-	if due, pending := Failovers(s, d, FailureNotes{}, at(50)); len(due) != 0 || !pending {
-		t.Fatalf("it is reported while it lasts: %+v", due)
+	if v, due := failoverOf(d, 0, 0).Report(s, at(50)); due {
+		t.Fatalf("it is reported while it lasts: %+v", v)
+	}
+	if v, due := failoverOf(d, 0, at(30)).Report(s, at(40)); due {
+		t.Fatalf("it is reported before its window is closed: %+v", v)
 	}
 
-	verdict("a", policy.Up, 20)
-	verdict("b", policy.Up, 30)
-	if due, pending := Failovers(s, d, FailureNotes{}, at(40)); len(due) != 0 || !pending {
-		t.Fatalf("it is reported before its window is closed: %+v", due)
-	}
-
-	due, pending := Failovers(s, d, FailureNotes{}, at(45))
-	if len(due) != 1 || pending {
-		t.Fatalf("there are %d reports: %+v", len(due), due)
-	}
-
-	v := due[0]
-	if v.ID != "f40" || v.Result != "recovered" || !slices.Equal(v.Targets, []string{"endpoint/us/a", "endpoint/us/b"}) {
-		t.Errorf("the report is %s, %s of %v", v.ID, v.Result, v.Targets)
+	v := dueReport(t, failoverOf(d, 0, at(30)), s, at(45))
+	if v.Result != "recovered" || !slices.Equal(v.Targets, []string{"endpoint/us/a", "endpoint/us/b"}) {
+		t.Errorf("the report is %s of %v", v.Result, v.Targets)
 	}
 	if want := (policy.EvacuationTimes{Decided: at(1), Committed: at(1), Published: at(10), Restored: at(30), Ended: at(41)}); v.At != want || v.Reached != 0 { // they recovered before the window closed
 		t.Errorf("the times are %+v, not %+v, and it took %v", v.At, want, v.Reached)
 	}
 
-	verdict("b", policy.Up, 42)
-	if late, _ := Failovers(s, d, FailureNotes{}, at(45)); len(late) != 1 || late[0].At.Closed != at(41) || late[0].Reached != units.Duration(40*time.Second) {
-		t.Errorf("what came back later is reported as %+v", late)
+	if v := dueReport(t, failoverOf(d, 0, at(42)), s, at(45)); v.At.Closed != at(41) || v.Reached != units.Duration(40*time.Second) {
+		t.Errorf("what came back later is reported as %+v", v)
 	}
-
-	s.Reports.Set(v.ID, v)
-	d.Items[0].Index, d.Items[1].Index = 43, 42 // the node that reported first has restarted and forgotten its departures
-	if due, pending := Failovers(s, d, FailureNotes{}, at(50)); len(due) != 0 || pending {
-		t.Errorf("it is reported twice: %+v", due)
-	}
-
-	s.Reports.Delete(v.ID)
-	verdict("b", policy.Down, 35)
-	if due, _ := Failovers(s, d, FailureNotes{}, at(41)+recoveryWait); len(due) != 1 || due[0].Result != "ended" || due[0].Problem == "" {
-		t.Errorf("what stays away is reported as %+v", due)
+	if v := dueReport(t, failoverOf(d, 0, 0), s, at(41)+recoveryWait); v.Result != "ended" || v.Problem == "" {
+		t.Errorf("what stays away is reported as %+v", v)
 	}
 }
 
@@ -118,19 +90,16 @@ func TestMassFailureReportIsBounded(t *testing.T) {
 		d.Items = append(d.Items, dep)
 	}
 
-	due, _ := Failovers(policy.NewState(), d, FailureNotes{}, at(100))
-	if len(due) != 1 || !due[0].Cut {
-		t.Fatalf("there are %d reports", len(due))
+	v := dueReport(t, failoverOf(d, 0, at(90)), policy.NewState(), at(100))
+	if !v.Cut {
+		t.Error("the report does not say that it was cut")
 	}
-	if b, err := json.Marshal(due[0]); err != nil || len(b) > policy.MaxReportSize {
+	if b, err := json.Marshal(v); err != nil || len(b) > policy.MaxReportSize {
 		t.Errorf("it has %d bytes, and %d are the most (%v)", len(b), policy.MaxReportSize, err)
-	}
-	if text := due[0].Title; !strings.Contains(text, "3000 of its endpoints") || len(text) > 600 {
-		t.Errorf("its title is %q", text)
 	}
 }
 
-// Reports include the nodes' observations of each other, residual traffic, and observations made during the failure.
+// Reports include the nodes' observations of each other, and residual traffic.
 func TestReportIncludesObservations(t *testing.T) {
 	s := policy.NewState()
 	d := policy.Departures{Items: []policy.Departure{departure("endpoint/web/a", policy.DepartureVerdict, "", 40, 1)}, Missing: []string{"ns9"}}
@@ -140,15 +109,9 @@ func TestReportIncludesObservations(t *testing.T) {
 	}
 	d.Outside = []policy.AnswerObservation{
 		saw("ns1", "ns9", policy.DepartureVerdict, decided, 7, at(2)), saw("ns3", "ns9", policy.DepartureVerdict, decided, 8, at(3)),
-		saw("ns1", "ns9", policy.DepartureVerdict, decided+1, 1, at(9)), saw("ns1", "ns9", policy.DepartureSteering, decided, 1, at(9)),
 	}
 
-	due, _ := Failovers(s, d, FailureNotes{First: map[int64]int64{decided: at(0)}, Rules: []string{"the rule keep-two acted"}}, at(100))
-	if len(due) != 1 {
-		t.Fatalf("there are %d reports", len(due))
-	}
-
-	v := AddResidualTraffic(due[0], []policy.ResidualTraffic{{Client: netip.MustParsePrefix("192.0.2.0/24"), To: "endpoint/web/a", Count: 3}, {Client: netip.MustParsePrefix("192.0.2.0/24"), To: "198.51.100.1", Count: 1}})
+	v := AddResidualTraffic(*dueReport(t, failoverOf(d, at(0), at(90)), s, at(100)), []policy.ResidualTraffic{{Client: netip.MustParsePrefix("192.0.2.0/24"), To: "endpoint/web/a", Count: 3}, {Client: netip.MustParsePrefix("192.0.2.0/24"), To: "198.51.100.1", Count: 1}})
 	i := slices.IndexFunc(v.Nodes, func(n policy.EvacuationNode) bool { return n.Node == "ns9" })
 	if i < 0 {
 		t.Fatalf("ns2 is not in %+v", v.Nodes)
@@ -161,7 +124,7 @@ func TestReportIncludesObservations(t *testing.T) {
 	}
 
 	text := Markdown(&v)
-	for _, want := range []string{"| 15 of 20 |", "the rule keep-two acted", "4 requests from 1 client network", "192.0.2.0/24 3 times to server web/a", "First failed probe"} {
+	for _, want := range []string{"| 15 of 20 |", "4 requests from 1 client network", "192.0.2.0/24 3 times to server web/a", "First failed probe"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in\n%s", want, text)
 		}

@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -38,35 +39,56 @@ func checkMarkdown(t *testing.T, v *policy.EvacuationReport, want ...string) {
 	}
 }
 
+// failoverOf returns the failover in which the departures were made. It was decided when the first of them was.
+func failoverOf(d policy.Departures, first, recovered int64) Failover {
+	f := Failover{Endpoints: map[string]bool{}, First: first, Recovered: recovered}
+	for _, dep := range d.Items {
+		f.Endpoints[dep.Endpoint] = true
+	}
+
+	var v policy.EvacuationReport
+	v.At.Decided = cmp.Or(d.Items[0].DecidedAt, d.Items[0].PublishedAt).UnixNano()
+	f.Unconfirmed = mergeDepartures(&v, d.Items, d.Outside, &d)
+	f.Decided, f.Committed, f.Nodes = v.At.Decided, v.At.Committed, v.Nodes
+	return f
+}
+
+// dueReport returns the report of a failover, which must be due.
+func dueReport(t *testing.T, f Failover, s *policy.State, now int64) *policy.EvacuationReport {
+	t.Helper()
+	v, due := f.Report(s, now)
+	if !due {
+		t.Fatalf("the report of %+v is not due", f)
+	}
+	return &v
+}
+
 func TestReportLeadsWithOutage(t *testing.T) {
 	dep := departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", 40, 64)
-	known := FailureNotes{First: map[int64]int64{at(64): at(0)}}
 	for name, c := range map[string]struct {
 		up    int
-		noted FailureNotes
+		first int64
 		asked []string
 		more  []policy.Departure
 		want  []string
 	}{
-		"complete": {up: 200, noted: known, want: []string{
+		"complete": {up: 200, first: at(0), want: []string{
 			"|---|---|\n| First failure to closed window | 1m36s |\n| Detection | 1m4s |\n| Publication | 1s |\n| Caches | 31s |", "waited for a quorum",
 			"Traffic after cached answers expired was not measured",
 		}},
 		"first failure unknown": {up: 200, want: []string{"| at least 32s |\n| Publication |", "| Not measured | detection |"}},
-		"early recovery":        {up: 70, noted: known, want: []string{"| 1m10s (until the targets recovered", "| Caches | 5s |"}},
-		"cut-off node": {up: 200, noted: known, asked: []string{"ns1", "ns2", "ns3"}, want: []string{
+		"early recovery":        {up: 70, first: at(0), want: []string{"| 1m10s (until the targets recovered", "| Caches | 5s |"}},
+		"cut-off node": {up: 200, first: at(0), asked: threeNodes, want: []string{
 			"| at least 1m36s |", "| Not measured | publication; caches |", "not confirmed by ns3", "| ns3 | not confirmed | not measured |",
 		}},
-		"cut-off node in island mode": {up: 200, noted: known, asked: []string{"ns1", "ns2", "ns3"}, more: []policy.Departure{islandRemoval("ns3", 84)},
+		"cut-off node in island mode": {up: 200, first: at(0), asked: threeNodes, more: []policy.Departure{islandRemoval("ns3", 84)},
 			want: []string{"| 1m55s |", "| Publication | 20s |"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			due, _ := Failovers(upSince(c.up), policy.Departures{Items: append(c.more, dep), Asked: c.asked}, c.noted, at(300))
-			if len(due) != 1 {
-				t.Fatalf("got %d reports", len(due))
-			}
-			checkMarkdown(t, &due[0], c.want...)
-			if v := due[0]; len(v.Missing) > 0 && (v.At.Published != 0 || v.At.Closed != 0 || v.Reached != 0) {
+			d := policy.Departures{Items: append([]policy.Departure{dep}, c.more...), Asked: c.asked}
+			v := dueReport(t, failoverOf(d, c.first, at(c.up)), upSince(c.up), at(300))
+			checkMarkdown(t, v, c.want...)
+			if len(v.Missing) > 0 && (v.At.Published != 0 || v.At.Closed != 0 || v.Reached != 0) {
 				t.Errorf("an incomplete report has times: %+v", v)
 			}
 		})
@@ -78,75 +100,49 @@ func TestFlakyNeighbourLeavesAReportAlone(t *testing.T) {
 	flaky := &policy.FailureVerdict{State: policy.StateUnreliable, Rate: 40}
 	s.Verdicts.Set("us/b@web", policy.Verdict{Check: "us/b@web", Status: policy.Up, Failures: flaky})
 
-	var noted FailureNotes
-	noted.NoteUnreliable(s, at(300))
 	dep := departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", 40, 64)
-	due, _ := Failovers(s, policy.Departures{Items: []policy.Departure{dep}}, noted, at(300))
-	if len(due) != 1 {
-		t.Fatalf("got %d reports", len(due))
-	}
-
-	blamed := slices.ContainsFunc(due[0].Checks, func(c policy.DrillCheck) bool { return c.Name == CheckFailureRate })
-	if blamed || due[0].At.Restored != at(200) {
-		t.Errorf("got %+v", due[0])
+	v := dueReport(t, failoverOf(policy.Departures{Items: []policy.Departure{dep}}, 0, at(200)), s, at(300))
+	blamed := slices.ContainsFunc(v.Checks, func(c policy.DrillCheck) bool { return c.Name == CheckFailureRate })
+	if blamed || v.At.Restored != at(200) {
+		t.Errorf("got %+v", v)
 	}
 }
 
-func TestFlappingHasOneReport(t *testing.T) {
+func TestReportWaitsWhileAServerFlaps(t *testing.T) {
 	s := upSince(200)
 	s.Monitors.Set("web", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "web", TCP: &monitor.TCPCheck{Port: 80}, MaxFailureRate: new(units.Percent(20))}})
 	s.Verdicts.Set("us/a@web", policy.Verdict{Check: "us/a@web", Status: policy.Up, Since: at(200), Penalty: units.Duration(10 * time.Second)})
 
-	var d policy.Departures
-	for _, second := range []int{40, 100, 160} {
-		d.Items = append(d.Items, departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", uint64(second), second))
+	dep := departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", 40, 40)
+	f := failoverOf(policy.Departures{Items: []policy.Departure{dep}}, 0, at(200))
+	f.Relapses = []int64{at(100), at(160)}
+	if v, due := f.Report(s, at(210)); due {
+		t.Fatalf("reported while it still flaps: %+v", v)
 	}
 
-	var noted FailureNotes
-	noted.NoteUnreliable(s, at(210))
-	if due, pending := Failovers(s, d, noted, at(210)); len(due) != 0 || !pending {
-		t.Fatalf("reported while it still flaps: %+v", due)
+	v := dueReport(t, f, s, at(400))
+	if v.At.Restored != at(200) {
+		t.Fatalf("got %+v", v)
 	}
-
-	due, _ := Failovers(s, d, noted, at(400))
-	if len(due) != 1 || due[0].At.Restored != at(200) {
-		t.Fatalf("got %+v", due)
-	}
-	checkMarkdown(t, &due[0], "failed again soon after they had recovered")
-
-	s.Reports.Set(due[0].ID, due[0])
-	if again, _ := Failovers(s, d, FailureNotes{}, at(401)); len(again) != 0 {
-		t.Errorf("a relapse is reported again: %+v", again)
-	}
+	checkMarkdown(t, v, "failed again soon after they had recovered")
 }
 
 func TestFailureWithoutLeader(t *testing.T) {
-	d := policy.Departures{Items: []policy.Departure{islandRemoval("ns1", 20)}, Asked: []string{"ns1", "ns2"}}
-	if due, pending := Failovers(upSince(-100), d, FailureNotes{}, at(100)); len(due) != 0 || pending {
-		t.Errorf("a minority's view is reported: %+v", due)
+	f := failoverOf(policy.Departures{Items: []policy.Departure{islandRemoval("ns1", 20)}}, at(2), at(55))
+	f.Elected, f.Undecided, f.Witnesses, f.Unconfirmed = at(60), true, map[string]bool{"ns1": true}, []string{"ns2"}
+	if v, due := f.Report(upSince(-100), at(61)); due {
+		t.Errorf("reported before the leader could judge: %+v", v)
 	}
 
-	d.Leaderless = []policy.Period{{From: time.Unix(0, at(1)), To: time.Unix(0, at(60))}}
-	if due, pending := Failovers(upSince(-100), d, FailureNotes{}, at(61)); len(due) != 0 || !pending {
-		t.Errorf("reported before the leader could judge: %+v", due)
+	v := dueReport(t, f, upSince(-100), at(100))
+	if v.Code != CodeNoLeader || !slices.Equal(v.Missing, []string{"ns2"}) {
+		t.Fatalf("got %+v", v)
 	}
+	checkMarkdown(t, v, "| at least 49s |", "| Detection | 18s |", "island mode", "the view of ns1")
 
-	s := upSince(-100)
-	s.Reports.Set("f30", policy.EvacuationReport{ID: "f30"})
-	due, _ := Failovers(s, d, FailureNotes{Local: map[string]int64{LocalKey(&d.Items[0]): at(2)}}, at(100))
-	if len(due) != 1 || due[0].ID != "f31" || due[0].Code != CodeNoLeader || due[0].At.Restored != 0 || !slices.Equal(due[0].Missing, []string{"ns2"}) {
-		t.Fatalf("got %+v", due)
-	}
-
-	checkMarkdown(t, &due[0], "| at least 49s |", "| Detection | 18s |", "island mode")
-	s.Reports.Set(due[0].ID, due[0])
-	if due, pending := Failovers(s, d, FailureNotes{}, at(101)); len(due) != 0 || pending {
-		t.Errorf("reported twice: %+v", due)
-	}
-
-	d.Items = append(d.Items, departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", 40, 62))
-	if due, _ := Failovers(upSince(200), d, FailureNotes{}, at(300)); len(due) != 1 || due[0].Code != "" || due[0].At.Decided != at(20) || len(due[0].Missing) != 0 {
-		t.Errorf("with a verdict afterwards: %+v", due)
+	f.Minority = true
+	if v := dueReport(t, f, upSince(-100), at(100)); v.Code != CodeOneView || !strings.HasPrefix(v.Title, "Seen only by ns1: ") || len(v.Missing) > 0 {
+		t.Errorf("the others saw nothing: %s: %s, without %v", v.Code, v.Title, v.Missing)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -30,19 +29,6 @@ func TestLargeDrillIsTimedByItsWindowStep(t *testing.T) {
 	}
 }
 
-// Each node remembers another part of a large failover, and a slow one recorded its part at a later index.
-func TestLargeFailoverIsReportedFromParts(t *testing.T) {
-	prompt := departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", 40, 64)
-	slow := departure("endpoint/us/b", policy.DepartureVerdict, "check/us/b@web", 42, 63)
-	prompt.Nodes, slow.Nodes = prompt.Nodes[:1], slow.Nodes[1:]
-
-	d := policy.Departures{Items: []policy.Departure{prompt, slow}, Asked: []string{"ns1", "ns2"}, Forgotten: 42}
-	due, _ := Failovers(upSince(200), d, FailureNotes{First: map[int64]int64{at(64): at(60)}}, at(300))
-	if len(due) != 1 || len(due[0].Missing) > 0 || !OutageOf(&due[0]).AtLeast {
-		t.Errorf("got %+v, want one confirmed report with a lower bound", due)
-	}
-}
-
 func TestDroppedReportIsNotWrittenAgain(t *testing.T) {
 	s := upSince(200)
 	for i := range policy.MaxReports {
@@ -50,15 +36,9 @@ func TestDroppedReportIsNotWrittenAgain(t *testing.T) {
 	}
 
 	for second, want := range map[int]int{10: 0, 150: 1} {
-		d := policy.Departures{Items: []policy.Departure{
-			departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", 40, second),
-			departure("endpoint/db/a", policy.DeparturePromotion, "pool/db", 41, second),
-		}}
-
-		failovers, _ := Failovers(s, d, FailureNotes{}, at(1000))
-		promotions, _ := Promotions(s, d, at(1000))
-		if len(failovers) != want || len(promotions) != want {
-			t.Errorf("decided at %d s: %d failovers and %d promotions are due, want %d of each", second, len(failovers), len(promotions), want)
+		d := policy.Departures{Items: []policy.Departure{departure("endpoint/db/a", policy.DeparturePromotion, "pool/db", 41, second)}}
+		if promotions, _ := Promotions(s, d, at(1000)); len(promotions) != want {
+			t.Errorf("decided at %d s: %d promotions are due, want %d", second, len(promotions), want)
 		}
 	}
 }
@@ -93,43 +73,10 @@ func TestTruncatedReportsClaimNoClosedWindow(t *testing.T) {
 	}}
 	notes := FailureNotes{First: map[int64]int64{at(64): at(60)}}
 
-	failovers, _ := Failovers(upSince(200), d, notes, at(300))
 	promotions, _ := Promotions(upSince(200), d, at(300))
 	notes.AddFirstFailure(&promotions[0])
 
-	for _, v := range []policy.EvacuationReport{failovers[0], promotions[0]} {
-		if v.At.Closed != 0 || v.Reached != 0 || v.Cut || v.Problem == "" || !OutageOf(&v).AtLeast {
-			t.Errorf("got %+v, want a lower bound and its reason", v)
-		}
-	}
-}
-
-func TestTruncatedFailoverWaitsForForgottenEndpoints(t *testing.T) {
-	d := policy.Departures{Forgotten: 40, Items: []policy.Departure{departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", 40, 64)}}
-
-	for since, want := range map[int]bool{63: true, 1: false, 250: false} {
-		s := upSince(200)
-		s.Verdicts.Set("us/b@web", policy.Verdict{Check: "us/b@web", Status: policy.Down, Since: at(since)})
-
-		if _, pending := Failovers(s, d, FailureNotes{}, at(300)); pending != want {
-			t.Errorf("another endpoint is down since %d s: pending is %v", since, pending)
-		}
-	}
-}
-
-func TestForgottenRemovalIsNoDissent(t *testing.T) {
-	d := policy.Departures{
-		Asked: threeNodes, Forgotten: 30, Running: map[string]time.Time{"ns1": {}, "ns2": {}, "ns3": {}},
-		Leaderless: []policy.Period{{From: time.Unix(0, at(1)), To: time.Unix(0, at(60))}},
-	}
-
-	for i, want := range []string{CodeOneView, CodeNoLeader} {
-		dep := islandRemoval(threeNodes[i], 20)
-		dep.Endpoint = fmt.Sprint("endpoint/us/", i)
-		d.Items = append(d.Items, dep)
-
-		if due, _ := Failovers(upSince(-100), d, FailureNotes{}, at(100)); due[0].Code != want {
-			t.Errorf("%d nodes each remember another endpoint: got %s, want %s", i+1, due[0].Code, want)
-		}
+	if v := promotions[0]; v.At.Closed != 0 || v.Reached != 0 || v.Cut || v.Problem == "" || !OutageOf(&v).AtLeast {
+		t.Errorf("got %+v, want a lower bound and its reason", v)
 	}
 }

@@ -72,8 +72,10 @@ func TestListSharesUnchangedChunks(t *testing.T) {
 	if got, want := slices.Collect(next.Diff(&base)), []int32{chunkLen + 7, 3 * chunkLen}; !slices.Equal(got, want) || builds != 0 {
 		t.Errorf("indexes %v differ after %d builds, want %v after none", got, builds, want)
 	}
-	if got := base.Unshared(&next); len(got) != chunkLen || got[0] != chunkLen {
-		t.Errorf("unshared indexes are %v, want the second chunk", got)
+	for n := range base.chunks {
+		if shared := base.chunk(n) == next.chunk(n); shared == (n == 1) {
+			t.Errorf("chunk %d: shared = %t, want all but the second to be", n, shared)
+		}
 	}
 }
 

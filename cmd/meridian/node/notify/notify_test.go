@@ -468,10 +468,12 @@ func TestNonHealthEvents(t *testing.T) {
 	}
 
 	w.apply(change.PutMember{Member: policy.Member{ID: "2", Node: "ns2", Cluster: "192.0.2.2:7300", Feature: feature.Latest}})
-	spare := func() policy.FailureTolerance { return policy.FailureTolerance{Voters: 1} }
-	n.SetMemberLost("ns2", true, true, 12*time.Second, spare)
-	n.SetMemberLost("ns2", true, true, 13*time.Second, spare) // a repeat, which is ignored
-	n.SetMemberLost("ns2", false, true, 0, spare)
+	now := time.Now()
+	for _, silent := range []time.Duration{12 * time.Second, 13 * time.Second} { // the second is a repeat, which is ignored
+		n.ObserveProblems(Problems{Lost: map[string]time.Duration{"ns2": silent}, Spare: policy.FailureTolerance{Voters: 1}}, now)
+	}
+	n.ObserveProblems(Problems{}, now)
+	n.ObserveProblems(Problems{}, now.Add(time.Hour))
 	n.LeaderChanged("ns2", 7)
 	w.apply(change.PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "ap"}}}, Merge: true})
 
