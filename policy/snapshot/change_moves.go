@@ -174,8 +174,7 @@ func (e *Effect) list(moves []Move) {
 	e.Moves = moves
 	if len(moves) > maxMoves {
 		e.Moves = slices.Clip(moves[:maxMoves])
-		e.unlisted = moves[maxMoves:]
-		e.More = len(e.unlisted)
+		e.More = len(moves) - maxMoves
 	}
 }
 

@@ -25,7 +25,6 @@ type Effect struct {
 
 	Labels map[string]string `json:"labels,omitempty"` // the servers of each From and To that has endpoint IDs
 
-	unlisted   []Move
 	gained     float64 // the part of Moved that had no records
 	ttlChanges bool    // nobody moves, but some get another TTL
 }

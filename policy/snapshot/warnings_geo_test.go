@@ -52,7 +52,7 @@ func TestPreviewOfSwitchingGeolocation(t *testing.T) {
 		t.Fatalf("got %+v, %v", p, err)
 	}
 
-	moves := slices.Concat(p.Effects[0].Moves, p.Effects[0].unlisted)
+	moves := p.Effects[0].Moves
 	i := slices.IndexFunc(moves, func(m Move) bool { return m.Country == "US" && m.From == "us" })
 	if i < 0 || moves[i].OfCountry < 0.2 || moves[i].OfCountry > 0.32 { // about a quarter of Americans live in the west
 		t.Errorf("the moves are %+v", moves)
