@@ -152,7 +152,7 @@ func (r *Responder) canHash(chain *nsec3Chain) bool {
 	if r.Outcome.Obstacle != NoObstacle {
 		return false
 	}
-	if chain.links.Load() == nil {
+	if linksOf(chain) == nil {
 		r.Outcome.Obstacle = Hashing
 		return false
 	}

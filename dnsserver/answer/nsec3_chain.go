@@ -68,10 +68,19 @@ type nsec3Chain struct {
 	zone    *snapshot.Zone
 	apexLen int // length of the apex's sort key
 	params  nsec3Params
-	links   atomic.Pointer[btree.BTreeG[nsec3Link]] // nil until done is closed
 	done    chan struct{}
 
+	// tree holds the result of linksOf. If it had that type, each package that can reach a View would compile all of the
+	// B-tree's methods again.
+	tree atomic.Value
+
 	copyMu sync.Mutex // copying links writes a marker, which readers ignore
+}
+
+// linksOf returns the links of a chain, or nil until c.done is closed.
+func linksOf(c *nsec3Chain) *btree.BTreeG[nsec3Link] {
+	links, _ := c.tree.Load().(*btree.BTreeG[nsec3Link])
+	return links
 }
 
 // newNSEC3Chain returns a zone's chain, which may still be under construction in the background. before is the chain of
@@ -82,7 +91,7 @@ func newNSEC3Chain(z *snapshot.Zone, params nsec3Params, before *nsec3Chain) *ns
 	if before != nil && bytes.Equal(before.params, params) && before.zone.Presigned == z.Presigned {
 		if changed, ok := z.Owners.Since(before.zone.Owners); ok {
 			build = func() { c.buildIncrementally(before, changed) }
-			quick = before.links.Load() != nil
+			quick = linksOf(before) != nil
 		}
 	}
 
@@ -114,7 +123,7 @@ func (c *nsec3Chain) build() {
 	for _, link := range list {
 		links.Load(link)
 	}
-	c.links.Store(links)
+	c.tree.Store(links)
 }
 
 // buildIncrementally builds the chain from an earlier one and the sort keys that have changed since.
@@ -124,7 +133,7 @@ func (c *nsec3Chain) buildIncrementally(before *nsec3Chain, changed []string) {
 	<-before.done
 
 	before.copyMu.Lock()
-	links := before.links.Load().IsoCopy()
+	links := linksOf(before).IsoCopy()
 	before.copyMu.Unlock()
 
 	updateLink := func(key string, o *dnszone.Owner) {
@@ -148,7 +157,7 @@ func (c *nsec3Chain) buildIncrementally(before *nsec3Chain, changed []string) {
 			})
 		}
 	}
-	c.links.Store(links)
+	c.tree.Store(links)
 }
 
 // linkOf returns the link for the name with the given sort key. In a presigned zone, it returns false for names that
@@ -182,7 +191,7 @@ func (c *nsec3Chain) includes(o *dnszone.Owner, occluded bool) bool {
 
 // find returns the link that matches or covers a hash. The chain must be ready.
 func (c *nsec3Chain) find(hash sign.Hash) (link nsec3Link, ok bool) {
-	links := c.links.Load()
+	links := linksOf(c)
 	links.Descend(nsec3Link{hash: hash}, func(l nsec3Link) bool {
 		link, ok = l, true
 		return false
@@ -195,7 +204,7 @@ func (c *nsec3Chain) find(hash sign.Hash) (link nsec3Link, ok bool) {
 
 // nextHash returns the hash that follows the given one in the chain, wrapping around at the end.
 func (c *nsec3Chain) nextHash(hash sign.Hash) sign.Hash {
-	links := c.links.Load()
+	links := linksOf(c)
 	next, _ := links.Min()
 	links.Ascend(nsec3Link{hash: incrementHash(hash)}, func(l nsec3Link) bool {
 		next = l

@@ -36,8 +36,8 @@ func TestListBuildsOnceOnFirstAccess(t *testing.T) {
 	base := NewList(2*chunkLen+1, itemAt)
 	for name, l := range map[string]List[listItem]{
 		"new":         NewLazyList(base.Len(), itemAt, build),
-		"one invalid": base.Invalidate([]int32{i}, nil, build),
-		"all invalid": base.InvalidateAll(build),
+		"one invalid": invalidate(base, []int32{i}, nil, build),
+		"all invalid": InvalidateAll(base, build),
 	} {
 		builds = 0
 		if got := l.Last(i).value; got != i || builds != 0 {
@@ -54,7 +54,7 @@ func TestListBuildsOnceOnFirstAccess(t *testing.T) {
 func TestListSkipsUnusedVersions(t *testing.T) {
 	builds := 0
 	build := addThousand(&builds)
-	l := NewList(10, itemAt).InvalidateAll(build).Invalidate([]int32{4}, nil, build).InvalidateAll(build)
+	l := InvalidateAll(invalidate(InvalidateAll(NewList(10, itemAt), build), []int32{4}, nil, build), build)
 	if got := l.At(4).value; got != 1004 || builds != 1 {
 		t.Errorf("got %d after %d builds, want 1004 after one", got, builds)
 	}
@@ -67,7 +67,8 @@ func TestListSharesUnchangedChunks(t *testing.T) {
 		base.At(chunkLen + i)
 	}
 
-	next := base.With([]int32{chunkLen + 7}, itemAt).Grow(1).With([]int32{3 * chunkLen}, itemAt)
+	next := withElements(base, []int32{chunkLen + 7}, itemAt)
+	next = withElements(grown(next, 1), []int32{3 * chunkLen}, itemAt)
 	builds = 0
 	if got, want := slices.Collect(next.Diff(&base)), []int32{chunkLen + 7, 3 * chunkLen}; !slices.Equal(got, want) || builds != 0 {
 		t.Errorf("indexes %v differ after %d builds, want %v after none", got, builds, want)
@@ -81,11 +82,11 @@ func TestListSharesUnchangedChunks(t *testing.T) {
 
 func TestListFinishStopsAndResumes(t *testing.T) {
 	builds := 0
-	l := NewList(chunkLen+10, itemAt).InvalidateAll(addThousand(&builds))
-	if l.Finish(func() bool { return builds < 20 }) || builds >= chunkLen {
+	l := InvalidateAll(NewList(chunkLen+10, itemAt), addThousand(&builds))
+	if finishList(&l, func() bool { return builds < 20 }) || builds >= chunkLen {
 		t.Fatalf("Finish did not stop: %d builds", builds)
 	}
-	if !l.Finish(keepGoing) || builds != l.Len() {
+	if !finishList(&l, keepGoing) || builds != l.Len() {
 		t.Errorf("%d builds after resuming, want %d", builds, l.Len())
 	}
 }
@@ -93,8 +94,8 @@ func TestListFinishStopsAndResumes(t *testing.T) {
 func TestListFinishReleasesPreviousElements(t *testing.T) {
 	base := NewList(3, itemAt)
 	previous := weak.Make(base.At(1))
-	l := base.InvalidateAll(addThousand(new(int)))
-	l.Finish(keepGoing)
+	l := InvalidateAll(base, addThousand(new(int)))
+	finishList(&l, keepGoing)
 	runtime.GC()
 	if previous.Value() != nil {
 		t.Error("the finished list keeps a previous element alive")
@@ -104,8 +105,8 @@ func TestListFinishReleasesPreviousElements(t *testing.T) {
 
 func TestListFinishLeavesLongerOriginalIntact(t *testing.T) {
 	long := NewLazyList(5, itemAt, addThousand(new(int)))
-	short := long.DropLast()
-	short.Finish(keepGoing)
+	short := withoutLast(long)
+	finishList(&short, keepGoing)
 	if got := long.At(4); short.Len() != 4 || got == nil || got.value != 1004 {
 		t.Errorf("the shorter list has %d elements, and the original ends in %v", short.Len(), got)
 	}
@@ -116,7 +117,7 @@ func TestListConcurrentReadersAgree(t *testing.T) {
 	var building, done sync.WaitGroup
 	building.Add(len(got))
 
-	l := NewList(1, itemAt).InvalidateAll(func(i int32, _ *listItem) *listItem {
+	l := InvalidateAll(NewList(1, itemAt), func(i int32, _ *listItem) *listItem {
 		building.Done()
 		building.Wait() // make every reader build its own version
 		return itemAt(i)
@@ -158,19 +159,19 @@ func TestListMatchesSlices(t *testing.T) {
 			for range n {
 				indexes, want = append(indexes, int32(len(want))), append(want, 0)
 			}
-			l = l.Grow(n).Invalidate(indexes, fresh, rebuild)
+			l = invalidate(grown(l, n), indexes, fresh, rebuild)
 		case op == 1:
-			l, want = l.DropLast(), want[:len(want)-1]
+			l, want = withoutLast(l), want[:len(want)-1]
 		case op == 2:
-			l = l.With(indexes, fresh)
+			l = withElements(l, indexes, fresh)
 		case op == 3:
-			l = l.Invalidate(indexes, fresh, rebuild)
+			l = invalidate(l, indexes, fresh, rebuild)
 		case op == 4:
-			l = l.Invalidate(indexes, nil, rebuild)
+			l = invalidate(l, indexes, nil, rebuild)
 		case op == 5:
-			l = l.InvalidateAll(rebuild)
+			l = InvalidateAll(l, rebuild)
 		default:
-			l.Finish(func() bool { return r.IntN(50) > 0 })
+			finishList(&l, func() bool { return r.IntN(50) > 0 })
 		}
 
 		l.At(int32(r.IntN(l.Len())))

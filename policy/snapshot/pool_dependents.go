@@ -110,7 +110,7 @@ func (s *Snapshot) updateDependents(index int32, oldSpec, newSpec *policy.Servic
 	changed := slices.DeleteFunc(slices.Concat(before, now), func(i int32) bool { return slices.Contains(before, i) && slices.Contains(now, i) })
 	if len(changed) > 0 {
 		slices.Sort(changed)
-		s.dependents = s.dependents.With(changed, func(i int32) *dependents { return s.dependents.At(i).toggled(index) })
+		s.dependents = withElements(s.dependents, changed, func(i int32) *dependents { return s.dependents.At(i).toggled(index) })
 	}
 }
 

@@ -22,7 +22,7 @@ func plantPanic(t *testing.T, lazy bool, hits func(prev *snapshot.Snapshot, s *p
 		case !hits(prev, s):
 		case lazy:
 			build := func(int32, *snapshot.Service) *snapshot.Service { panic("planted") }
-			next.Services = next.Services.InvalidateAll(build)
+			next.Services = snapshot.InvalidateAll(next.Services, build)
 		default:
 			panic("planted")
 		}
