@@ -55,3 +55,8 @@ func LegacySameCondition(a, b string) bool {
 
 // LegacySame reports whether a stored text is the legacy wording of t.
 func LegacySame(stored string, t Text) bool { return stored == t.Legacy() }
+
+// LegacyUnknownInput reports whether a message of a node that is too old refuses a key or a parameter as unknown.
+func LegacyUnknownInput(text string) bool {
+	return strings.HasPrefix(text, "unknown key ") || strings.HasPrefix(text, "unknown parameter ")
+}

@@ -209,8 +209,7 @@ func (o *applyOptions) applyDocument(
 		}
 	}
 
-	inHistory := len(cli.WarningsWithCode(message.NoRollback, result)) == 0
-	if inHistory && plan.Deletes != nil { // older nodes send no totals, and may lack undo
+	if len(cli.WarningsWithCode(message.NoRollback, result)) == 0 {
 		cli.PrintUndo(out, "undo", revision)
 		return nil
 	}

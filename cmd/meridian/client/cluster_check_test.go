@@ -14,12 +14,10 @@ func TestClusterCheck(t *testing.T) {
 		code   int
 		want   string
 	}{
-		"well":           {`"leader": "ns1", "spare": {"voters": 1, "vantages": 2}`, 0, "No problems found in 0 members (reported by ns1).\ncan lose 1 more voter (beyond that, changes are blocked)\ncan lose 2 more probing nodes (beyond that, the cluster cannot vote on health)\n"},
-		"a warning":      {`"leader": "ns1", "warnings": ["a clock"], "spare": {"voters": 0, "vantages": 0}`, 1, "warning: a clock\nif one more voter is lost, changes are blocked\n"},
-		"said once":      {`"leader": "ns1", "warnings": ["if one more voter is lost, changes are blocked"], "spare": {"voters": 0, "vantages": 0}`, 1, "warning: if one more voter is lost, changes are blocked\n"},
-		"critical":       {`"warnings": ["no votes", "a clock"], "critical": ["no votes"], "spare": {"voters": -1, "vantages": -2}`, 2, "critical: no votes\nwarning: a clock\nchanges are blocked until 1 more voter can be reached\nthe cluster cannot vote on health until 2 more probing nodes can be reached\n"},
-		"an older node":  {`"warnings": ["a clock"], "leader": "ns1"`, 1, "warning: a clock\n"},
-		"older, no vote": {`"problem": "the disk hangs"`, 2, "critical: the cluster has no leader and cannot accept changes\ncritical: ns1: the disk hangs\n"},
+		"well":      {`"leader": "ns1", "spare": {"voters": 1, "vantages": 2}`, 0, "No problems found in 0 members (reported by ns1).\ncan lose 1 more voter (beyond that, changes are blocked)\ncan lose 2 more probing nodes (beyond that, the cluster cannot vote on health)\n"},
+		"a warning": {`"leader": "ns1", "warnings": ["a clock"], "spare": {"voters": 0, "vantages": 0}`, 1, "warning: a clock\nif one more voter is lost, changes are blocked\n"},
+		"said once": {`"leader": "ns1", "warnings": ["if one more voter is lost, changes are blocked"], "spare": {"voters": 0, "vantages": 0}`, 1, "warning: if one more voter is lost, changes are blocked\n"},
+		"critical":  {`"warnings": ["no votes", "a clock"], "critical": ["no votes"], "spare": {"voters": -1, "vantages": -2}`, 2, "critical: no votes\nwarning: a clock\nchanges are blocked until 1 more voter can be reached\nthe cluster cannot vote on health until 2 more probing nodes can be reached\n"},
 	} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")

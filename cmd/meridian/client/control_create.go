@@ -173,7 +173,7 @@ func (f *controlFlags) create(cmd *cobra.Command, g *cli.GlobalFlags, body api.C
 		return err
 	}
 
-	call := func() (*http.Response, error) { return postControl(cmd.Context(), conn, nil, body) }
+	call := func() (*http.Response, error) { return conn.CreateControl(cmd.Context(), nil, body) }
 	if f.dryRun.Enabled {
 		return previewControl(cmd, g, conn, body, f.dryRun, call)
 	}
@@ -231,7 +231,7 @@ func previewControl(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection
 	}
 
 	dryRun.Validate = func() error {
-		preview, _, err := cli.Decode[api.ControlRehearsal](cli.ReadResponse(postControl(cmd.Context(), conn, &api.CreateControlParams{DryRun: true}, body)))
+		preview, _, err := cli.Decode[api.ControlRehearsal](cli.ReadResponse(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
 		dryRun.Effects = preview.Effects
 		if g.Output != "table" {
 			cli.PrintWarnings(cmd.ErrOrStderr(), preview.Warnings)
@@ -250,7 +250,7 @@ func printRehearsal(w io.Writer, r api.ControlRehearsal) {
 	cli.PrintWarnings(w, r.Warnings)
 	if len(r.Effects) > 0 {
 		cli.PrintEffects(w, r.Effects)
-	} else if r.Effects != nil { // older nodes do not say
+	} else if r.Effects != nil { // a node that is too old does not say
 		fmt.Fprintln(w, "No clients move.")
 	}
 	if r.MoreServices > 0 {

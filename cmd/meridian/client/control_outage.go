@@ -18,7 +18,7 @@ func confirmOutages(cmd *cobra.Command, conn *cli.Connection, body api.ControlRe
 	if !cli.IsTerminal(cmd.InOrStdin()) {
 		return nil
 	}
-	preview, _, err := cli.Decode[api.ControlRehearsal](cli.ReadResponse(postControl(cmd.Context(), conn, &api.CreateControlParams{DryRun: true}, body)))
+	preview, _, err := cli.Decode[api.ControlRehearsal](cli.ReadResponse(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
 	if cli.IsErrorKind(err, "rate-limited") {
 		return cli.Confirm(cmd, false, fmt.Sprintf("warning: the node is too busy to check whether this %s leaves clients without a working server.", body.Action))
 	}
@@ -38,11 +38,11 @@ func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
 		advice = "a drain covers only the pools that list its address, so drain the other address or the hostname too"
 	}
 
-	cannotHelp := wait.below > 0 && v.Verdict != nil && trafficLeft(v, wait) // the drained servers are broken too
+	cannotHelp := wait.below > 0 && trafficLeft(v, wait) // the drained servers are broken too
 	switch {
 	case len(v.Outages) > 0 && !cannotHelp:
 		return fmt.Errorf("do not power off %s: some clients get no working server anywhere else:\n  %s", v.Target, strings.Join(v.Outages, "\n  "))
-	case v.Verdict == nil && wait.requireSafe:
+	case v.Verdict == nil && (wait.requireSafe || (wait.below > 0 && v.Tail != nil)):
 		return fmt.Errorf("cannot tell whether %s is safe to power off, because the node gives no verdict; upgrade it", v.Target)
 	case v.Verdict == nil:
 	case len(v.Verdict.StillAnswering) > 0:
@@ -54,4 +54,12 @@ func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
 	}
 
 	return nil
+}
+
+// poolsOf returns the pool of each of some endpoints.
+func poolsOf(endpoints []string) (pools []string) {
+	for _, id := range endpoints {
+		pools = append(pools, policy.PoolOf(id))
+	}
+	return pools
 }

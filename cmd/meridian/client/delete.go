@@ -169,7 +169,6 @@ func kindWithSlash(_ *cobra.Command, args []string) error {
 // explainStillInUse rewrites an API error to name the objects that still refer to a deleted one. The original error
 // points into text, a generated document that the user has not seen.
 func explainStillInUse(err error, text []byte) error {
-	const maxProblems = 10
 	var r *cli.APIError
 	var doc map[string][]struct {
 		Name, CIDR string
@@ -198,9 +197,6 @@ func explainStillInUse(err error, text []byte) error {
 		}
 	}
 
-	if more := len(r.Problems) - maxProblems; more > 0 && r.Kind == "invalid" && r.Code != message.InUse { // older nodes list every reference
-		r.Problems = append(r.Problems[:maxProblems], api.Mistake{Message: fmt.Sprintf("and %d more", more)})
-	}
 	return err
 }
 

@@ -92,15 +92,13 @@ func withDraftIDArg(g *cli.GlobalFlags, c *cobra.Command) *cobra.Command {
 
 // draftNames lists the open drafts with their titles, for completion.
 func draftNames(ctx context.Context, c *cli.Connection) (names []string) {
-	list, _, err := cli.Decode[api.DraftList](cli.ReadResponse(cli.ListOpen(ctx, c.ListDrafts)))
+	list, _, err := cli.Decode[api.DraftList](cli.ReadResponse(c.ListDrafts(ctx, cli.OnlyOpen)))
 	if err != nil {
 		return nil
 	}
 
 	for _, v := range list.Items {
-		if v.State == "open" {
-			names = append(names, v.Id+"\t"+v.Title)
-		}
+		names = append(names, v.Id+"\t"+v.Title)
 	}
 	return names
 }

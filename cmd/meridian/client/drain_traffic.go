@@ -1,11 +1,8 @@
 package client
 
 import (
-	"bytes"
-	"context"
 	"fmt"
 	"io"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -23,29 +20,6 @@ const sparklineWidth = 60
 // maxPrintedRows is the most rows in the table of a verdict.
 const maxPrintedRows = 20
 
-// postControl asks for a control. A node of an earlier release rejects a threshold as an unknown key, so it is asked again
-// without one. The command then judges the traffic itself.
-func postControl(ctx context.Context, conn *cli.Connection, params *api.CreateControlParams, body api.ControlRequest) (*http.Response, error) {
-	res, err := conn.CreateControl(ctx, params, body)
-	if err != nil || body.UntilBelow == "" || res.StatusCode != http.StatusUnprocessableEntity {
-		return res, err
-	}
-
-	problem, err := io.ReadAll(res.Body)
-	res.Body.Close()
-	if err != nil {
-		return nil, err
-	}
-	if !bytes.Contains(problem, []byte(`"/untilBelow"`)) {
-		res.Body = io.NopCloser(bytes.NewReader(problem))
-		return res, nil
-	}
-
-	body.UntilBelow, body.Floor = "", 0
-	conn.ReuseRequestID() // nothing was written
-	return conn.CreateControl(ctx, params, body)
-}
-
 // curveOf converts a tail from its API form. It returns nil for nil.
 func curveOf(t *api.Tail) *tail.Curve {
 	if t == nil {
@@ -58,16 +32,9 @@ func curveOf(t *api.Tail) *tail.Curve {
 	return c
 }
 
-// trafficLeft reports whether the verdict shows that a drain's traffic has left, and is safe if wait requires that. A node
-// of an earlier release gives none, so the total decides then.
+// trafficLeft reports whether the verdict shows that a drain's traffic has left, and is safe if wait requires that.
 func trafficLeft(v api.Control, wait *drainWait) bool {
-	if wait.requireSafe {
-		return v.Verdict != nil && v.Verdict.Result == tail.Safe
-	}
-	if v.Verdict == nil {
-		return curveOf(v.Tail).Below(wait.below)
-	}
-	return v.Verdict.Result == tail.Safe || v.Verdict.Result == tail.Quiet
+	return v.Verdict != nil && (v.Verdict.Result == tail.Safe || (v.Verdict.Result == tail.Quiet && !wait.requireSafe))
 }
 
 // verdictText returns the reasons for a drain's verdict.

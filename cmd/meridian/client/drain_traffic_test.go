@@ -151,8 +151,8 @@ func TestRepeatedDrainKeepsItsBaseline(t *testing.T) {
 	}
 }
 
-// Programs of earlier releases compare the total with their threshold, unless the tail has a problem.
-func TestTotalIsQualifiedForOldPrograms(t *testing.T) {
+// Scripts may compare the total with their threshold, unless the tail has a problem.
+func TestTotalIsQualifiedForScripts(t *testing.T) {
 	t.Parallel()
 	const config = `
 pools:

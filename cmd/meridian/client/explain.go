@@ -104,7 +104,7 @@ func explainAnswer(cmd *cobra.Command, g *cli.GlobalFlags, args []string, from, 
 	case g.Output == "table" && g.Verbose:
 		media = "text/plain"
 	case g.Output == "table":
-		media = "text/plain; detail=low" // a node of an earlier release sends the full text
+		media = "text/plain; detail=low"
 	}
 
 	call := func() (*http.Response, error) {

@@ -235,7 +235,7 @@ func printConfig(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection) e
 		return err
 	}
 
-	_, err = cli.UnescapedWriter(cmd.OutOrStdout()).Write(document.EscapeInvisible(r.Body, format)) // older nodes do not
+	_, err = cli.UnescapedWriter(cmd.OutOrStdout()).Write(document.EscapeInvisible(r.Body, format)) // no response may control the terminal
 	return err
 }
 

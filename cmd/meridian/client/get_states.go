@@ -14,17 +14,14 @@ import (
 // A healthColumn fetches the health of one kind of object, and returns a function that gives an item's cell.
 type healthColumn func(context.Context, *cli.Connection) (cell func(item json.RawMessage) string, err error)
 
-// addHealthColumn appends each item's health to its row, and returns the table's heading. It leaves the column out for
-// a node that is too old to tell, and shows "unknown" if the request fails.
+// addHealthColumn appends each item's health to its row, and returns the table's heading. It shows "unknown" if the
+// request fails.
 func (k resourceKind) addHealthColumn(ctx context.Context, conn *cli.Connection, heading []string, rows [][]string, items []json.RawMessage) []string {
 	if k.health == nil {
 		return heading
 	}
 
 	cell, err := k.health(ctx, conn)
-	if cli.IsErrorKind(err, "not-found") {
-		return heading
-	}
 	if err != nil {
 		cell = func(json.RawMessage) string { return "unknown" }
 	}
@@ -80,7 +77,7 @@ func endpointCounts(owner func(api.PoolHealth) (string, api.EndpointState, *api.
 	}
 }
 
-// stateText returns a state in the words of its label, which is nil if the state says it all or the node is older.
+// stateText returns a state in the words of its label, which is nil if the state says it all.
 func stateText(state api.EndpointState, label *api.StateLabel) string {
 	if label != nil {
 		return label.Text
@@ -93,11 +90,6 @@ func endpointCountsText(h api.PoolHealth) string {
 	n := h.Counts
 	all := n.Up + n.Degraded + n.Down + n.Drained + n.Unknown
 	byState := map[api.EndpointState]int{"up": n.Up, "degraded": n.Degraded, "down": n.Down, "drained": n.Drained, "unknown": n.Unknown}
-	for state, count := range byState {
-		if count == all {
-			h.State = cmp.Or(h.State, state) // an older node sends none
-		}
-	}
 
 	switch {
 	case all == 0:
@@ -108,8 +100,6 @@ func endpointCountsText(h api.PoolHealth) string {
 		return h.Label.Text
 	case h.Label != nil && all == n.Drained:
 		return fmt.Sprintf("%s (%d of %d up)", h.State, h.Label.DrainedUp, all)
-	case h.State == "":
-		return fmt.Sprintf("%d of %d up", n.Up, all)
 	case all == byState[h.State]:
 		return string(h.State)
 	case all == byState[h.State]+h.Unchecked && h.State != "unknown": // unmonitored endpoints are among the unknown

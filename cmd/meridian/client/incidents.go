@@ -163,9 +163,6 @@ func printIncidentMoves(out io.Writer, moves []api.IncidentMove) {
 // printFailedServers prints the servers of an incident. It leaves out an error that all share and the timeline has.
 func printFailedServers(out io.Writer, v api.Incident) {
 	servers, total := v.Machines, v.MachineCount
-	if total == 0 { // the node is of an older release
-		servers, total = v.Servers, v.ServerCount
-	}
 	if len(servers) == 0 {
 		return
 	}
@@ -193,11 +190,7 @@ func printFailedServers(out io.Writer, v api.Incident) {
 func printIncident(out io.Writer, v api.Incident) {
 	fmt.Fprintf(out, "%s (%s, %s)\n", cli.Escape(cmp.Or(v.Headline, v.Title)), v.Id, lastedText(v))
 
-	sentences := v.Notes
-	if len(v.Timeline) == 0 { // release 0.5.0 has none
-		sentences = v.Summary
-	}
-	for _, sentence := range sentences {
+	for _, sentence := range v.Notes {
 		fmt.Fprintln(out, cli.Escape(sentence))
 	}
 

@@ -16,7 +16,7 @@ import (
 // deleted.
 func findEndedDrains(cmd *cobra.Command, conn *cli.Connection, text string) (found []api.EndedDrain) {
 	list, _, err := cli.Decode[api.EndedDrainList](cli.ReadResponse(conn.ListEndedDrains(cmd.Context())))
-	if err != nil { // an earlier release, which ends none
+	if err != nil { // the caller reports that there is no such drain
 		return nil
 	}
 

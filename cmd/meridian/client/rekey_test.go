@@ -152,7 +152,6 @@ func TestRekeyWarnsOfRemainingAdmins(t *testing.T) {
 		}
 	}
 
-	// The warning can also use an older node's detail, so it does not show that this node sends the role.
 	out, _ = runLine(t, addr, "cluster rekey --dry-run -o json", "")
 	for _, role := range []string{"editor", "viewer"} {
 		if !regexp.MustCompile(`"role": ?"` + role + `"`).MatchString(out) {

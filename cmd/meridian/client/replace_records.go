@@ -2,8 +2,7 @@ package client
 
 import "github.com/spf13/cobra"
 
-// recordFlags holds the flags that let a change to the configuration edit zones in the same revision. A flag that is
-// not set is not sent, because an older node would reject it.
+// recordFlags holds the flags that let a change to the configuration edit zones in the same revision.
 type recordFlags struct{ replace, keep bool }
 
 // add adds --replace-records and --keep-records to c.

@@ -85,13 +85,8 @@ func isStructured(g *cli.GlobalFlags) bool { return g.Output == "json" || g.Outp
 
 // mergedServers returns each server that passes a filter and has an address or a hostname.
 func mergedServers(ctx context.Context, conn *cli.Connection, filter api.ListServersParams) ([]api.ServerSummary, error) {
-	merged := filter
-	merged.Merged = new(true)
-
-	list, _, err := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, &merged)))
-	if refusal, ok := errors.AsType[*cli.APIError](err); ok && refusal.Status == http.StatusBadRequest {
-		return legacyServers(ctx, conn, filter)
-	}
+	filter.Merged = new(true)
+	list, _, err := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, &filter)))
 	return slices.DeleteFunc(list.Items, func(s api.ServerSummary) bool { return s.Address == "" }), err
 }
 

@@ -150,34 +150,6 @@ func TestNodeDecidesStateOfDualStackServer(t *testing.T) {
 	}
 }
 
-func TestServersOfOlderNodeAreMerged(t *testing.T) {
-	t.Parallel()
-	s := newSmallTeam(t)
-	s.reads("server add us-east=192.0.2.71+2001:db8::71 --service one.example.com --no-probe", "Applied")
-
-	handler := web.New(web.Config{Node: s.node, Log: slog.New(slog.DiscardHandler)})
-	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r.URL.RawQuery = strings.ReplaceAll(r.URL.RawQuery, "merged", "unknown")
-		handler.ServeHTTP(w, r)
-	}))
-	defer older.Close()
-
-	out, code := runLine(t, older.URL, "server list 192.0.2.71", "")
-	if rows := strings.Count(out, "\n") - 1; code != 0 || rows != 1 || !strings.Contains(out, "192.0.2.71+2001:db8::71") {
-		t.Errorf("got exit code %d and %d rows, want 0 and one with both addresses:\n%s", code, rows, out)
-	}
-}
-
-func TestDualStackServerThatIsDrainedOrDownIsDown(t *testing.T) {
-	got := mergeFamilies([]api.ServerSummary{
-		{Address: "192.0.2.1", State: "drained"},
-		{Address: "192.0.2.1+2001:db8::1", State: "down"},
-	})
-	if len(got) != 1 || got[0].State != "down" {
-		t.Errorf("got %+v, want one server that is down", got)
-	}
-}
-
 func TestServerIsDrainedAsItIsListed(t *testing.T) {
 	t.Parallel()
 	s := newSmallTeam(t)

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -11,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
-	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -73,9 +71,6 @@ func runStatus(cmd *cobra.Command, g *cli.GlobalFlags) (ok bool, err error) {
 
 	res, err := conn.GetStatus(cmd.Context(), nil)
 	report, r, err := cli.Decode[api.StatusReport](cli.ReadResponse(res, err))
-	if problem, found := errors.AsType[*cli.APIError](err); found && problem.Code == message.NoRoute {
-		return false, fmt.Errorf("%w\nUntil then, meridian get health and meridian cluster check show what is wrong", err)
-	}
 	if err != nil {
 		return false, err
 	}

@@ -5,12 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -73,38 +71,26 @@ func TestTargetsByNameAlone(t *testing.T) {
 	wantOutput(t, addr, "drain mars --reason r", 1, "is not a target")
 }
 
-func TestTargetByNameNeedsOnlyOneRoute(t *testing.T) {
+// A node that is busy with large reads refuses one of the configuration.
+func TestTargetByNameNeedsNoConfiguration(t *testing.T) {
 	t.Parallel()
-	for refused, problem := range map[string]api.Problem{
-		"/api/v1/config":  {Status: http.StatusTooManyRequests, Kind: "rate-limited"}, // a node that is busy with large reads
-		"/api/v1/targets": {Status: http.StatusNotFound, Kind: "not-found"},           // an earlier release
-	} {
-		node := apiServer(t, loadedNode(t)).Config.Handler
-		addr := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path != refused {
-				node.ServeHTTP(w, r)
-				return
-			}
+	node := apiServer(t, loadedNode(t)).Config.Handler
+	addr := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/api/v1/config" {
+			node.ServeHTTP(w, r)
+			return
+		}
 
-			w.Header().Set("Content-Type", "application/problem+json")
-			w.WriteHeader(problem.Status)
-			json.NewEncoder(w).Encode(problem)
-		})
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(http.StatusTooManyRequests)
+		json.NewEncoder(w).Encode(api.Problem{Status: http.StatusTooManyRequests, Kind: "rate-limited"})
+	})
 
-		wantOutput(t, addr, "drain us-east --reason r", 0, "Drained region/us-east")
-	}
+	wantOutput(t, addr, "drain us-east --reason r", 0, "Drained region/us-east")
 }
 
 func TestStatusWithoutAnAnswer(t *testing.T) {
-	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "application/problem+json")
-		w.WriteHeader(http.StatusNotFound)
-		fmt.Fprintf(w, `{"kind": "not-found", "code": %q, "detail": "there is nothing at /api/v1/status"}`, message.NoRoute)
-	}))
-	wantOutput(t, older.URL, "status", 1, "runs an older version", "meridian get health")
-
-	older.Close()
-	wantOutput(t, older.URL, "status", 1, "Error: ")
+	wantOutput(t, "http://127.0.0.1:1", "status", 1, "Error: nothing is listening")
 }
 
 func TestStatusFitsOneScreen(t *testing.T) {

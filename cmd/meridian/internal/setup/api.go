@@ -19,7 +19,7 @@ import (
 )
 
 // adminClient returns a client that is an admin of the node on this machine. The cluster's first token stands in for
-// the local one if the node has no socket, or is of an earlier release.
+// the local one if that is missing, or the node has no socket.
 func adminClient(cfg *node.Config) (*api.Client, error) {
 	token, err := localadmin.Token(cfg.DataDir)
 	if err == nil {

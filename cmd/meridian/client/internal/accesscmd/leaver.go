@@ -38,7 +38,7 @@ func (f *leaverFlags) add(c *cobra.Command, g *cli.GlobalFlags) {
 type departure struct {
 	actor  string
 	remove bool                           // deletes the user
-	plain  func() (*http.Response, error) // makes the write without revoking tokens, also in older clusters; may be nil
+	plain  func() (*http.Response, error) // makes the write without revoking tokens, at any feature level; may be nil
 	impact string
 	done   string
 	undo   func(io.Writer)

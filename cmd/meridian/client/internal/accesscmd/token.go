@@ -135,8 +135,7 @@ func tokenListCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "list",
 		Short: "List tokens (without their values)",
 		Long: `List tokens, without their values. ADMITS says who can join the cluster with a token: all
-members, or only agents. Tokens from before a rekey admit nobody. Nodes of version 0.7.0 and
-earlier leave that column empty.`,
+members, or only agents. Tokens from before a rekey admit nobody.`,
 		Example: "  meridian token list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

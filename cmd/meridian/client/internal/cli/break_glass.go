@@ -49,8 +49,7 @@ func (b *BreakGlassFlags) Apply(g *GlobalFlags) error {
 	g.BreakGlass = true
 	g.Token = strings.TrimSpace(string(data))
 
-	// Using the socket next to the token proves that the caller is on the node. There is none for an older node or a
-	// copied token.
+	// Using the socket next to the token proves that the caller is on the node. There is none for a copied token.
 	if at, err := filepath.Abs(filepath.Join(filepath.Dir(b.file), policy.SocketName)); err == nil {
 		if f, err := os.Stat(at); err == nil && f.Mode()&os.ModeSocket != 0 {
 			g.socket = at

@@ -160,6 +160,12 @@ func WithHeader(name, value string) api.RequestEditorFn {
 	}
 }
 
+// OnlyOpen is a request editor that asks for only the open items of a list.
+func OnlyOpen(_ context.Context, req *http.Request) error {
+	req.URL.RawQuery = "open=true"
+	return nil
+}
+
 // Config fetches and decodes the cluster's configuration.
 func (c *Connection) Config(ctx context.Context) (cfg policy.Config, err error) {
 	r, err := ReadResponse(c.GetConfig(ctx, WithHeader("Accept", "application/json")))
@@ -178,10 +184,5 @@ func FetchCluster(ctx context.Context, conn *Connection) (api.ClusterStatus, err
 // Targets returns the targets that a control can have, apart from addresses.
 func (c *Connection) Targets(ctx context.Context) ([]string, error) {
 	list, _, err := Decode[api.TargetList](ReadResponse(c.ListTargets(ctx)))
-	if !IsErrorKind(err, "not-found") {
-		return list.Items, err
-	}
-
-	cfg, err := c.Config(ctx) // the node runs an earlier release
-	return cfg.Targets(), err
+	return list.Items, err
 }

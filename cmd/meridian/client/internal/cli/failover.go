@@ -46,6 +46,8 @@ type failoverTransport struct {
 	last    atomic.Int32   // index of the address that served the last request
 	served  atomic.Bool    // that address has not failed since
 
+	misunderstood atomic.Bool // a node has refused a request in a way that an old version explains
+
 	dryRun        bool // the command has --dry-run, so nothing that writes may be sent
 	captureWrites bool // for --dry-run: record writes instead of sending them
 	captured      *capturedRequest
@@ -211,6 +213,10 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 		if !proxyFailed && (!unavailable || isLast) {
 			f.last.Store(int32(at))
 			f.served.Store(true)
+			switch res.StatusCode {
+			case http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusUnprocessableEntity:
+				f.misunderstood.Store(true)
+			}
 			return res, nil
 		}
 

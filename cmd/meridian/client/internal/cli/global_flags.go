@@ -59,10 +59,11 @@ func AddGlobalFlags(root *cobra.Command) *GlobalFlags {
 	return g
 }
 
-// FinishCommand gives a command what all have in common: --yes, --request-id if it writes, and durations that may lack
-// a unit. The command must have its own flags already.
+// FinishCommand gives a command what all have in common: --yes, --request-id if it writes, durations that may lack a
+// unit, and errors that name a node that is too old. The command must have its own flags and its RunE already.
 func (g *GlobalFlags) FinishCommand(c *cobra.Command) {
 	acceptYes(c)
 	addRequestIDFlag(c, g)
 	wrapDurationFlags(c)
+	g.explainOldNode(c)
 }

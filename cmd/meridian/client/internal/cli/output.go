@@ -18,7 +18,6 @@ import (
 	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -212,11 +211,10 @@ func EdgeList(names []string) string {
 	return fmt.Sprintf("%s (%s)", CountText(len(names), "edge"), ShortList(slices.Sorted(slices.Values(names))))
 }
 
-// WarningsWithCode returns the warnings that have the given code. Older nodes send no codes, so their warnings are
-// matched by text.
+// WarningsWithCode returns the warnings that have the given code.
 func WarningsWithCode(code string, r api.ConfigResult) (list []string) {
 	for _, w := range r.Warnings {
-		if slices.Contains(r.WarningCodes, api.WarningCode{Code: code, Message: w}) || (r.WarningCodes == nil && message.LegacyCode(w) == code) {
+		if slices.Contains(r.WarningCodes, api.WarningCode{Code: code, Message: w}) {
 			list = append(list, w)
 		}
 	}

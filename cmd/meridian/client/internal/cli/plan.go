@@ -12,40 +12,28 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// mayBeTruncated reports whether a plan may be incomplete: it comes from an older node that sends no totals, and it has
-// reached that node's limit of 1,000 changes.
-func mayBeTruncated(plan api.ConfigResult) bool {
-	return plan.Deletes == nil && len(plan.Changes) >= 1000
-}
-
 // ChangeCountText returns a plan's total number of changes, including unlisted ones, as in "3 changes".
 func ChangeCountText(plan api.ConfigResult) string {
-	if mayBeTruncated(plan) {
-		return "at least " + CountText(len(plan.Changes), "change")
-	}
 	return CountText(len(plan.Changes)+plan.More, "change")
 }
 
 // DeletionSummary describes the objects that a plan deletes and the plan's effect on answers, for a confirmation
 // prompt. It returns "" if the plan deletes no object.
 func DeletionSummary(plan api.ConfigResult) string {
+	if plan.Deletes == nil {
+		return "an unknown number of objects, because the node is too old to count them"
+	}
+
+	total := plan.Deletes.Objects
+	if total == 0 {
+		return ""
+	}
+
 	var gone []string
 	for _, e := range plan.Changes {
 		if e.Op == "remove" && e.Field == "" {
 			gone = append(gone, e.Object)
 		}
-	}
-
-	total := len(gone)
-	switch {
-	case plan.Deletes != nil:
-		total = plan.Deletes.Objects
-	case mayBeTruncated(plan):
-		return "an unknown number of objects: the node runs an older version, which lists only the first 1,000 differences"
-	}
-
-	if total == 0 {
-		return ""
 	}
 
 	text := CountText(total, "object") + ": " + ShortListOf(gone, total)

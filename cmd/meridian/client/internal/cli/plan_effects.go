@@ -60,14 +60,13 @@ func (o OtherEffects) parts() []string {
 }
 
 func (o OtherEffects) recheckedText() string {
-	const checks = "the results of the changed health checks" // all that older nodes count
-	words := map[string]string{"checks": checks, "lookups": "the addresses of the new hostnames", "loads": "the load that is shed"}
+	words := map[string]string{"checks": "the results of the changed health checks", "lookups": "the addresses of the new hostnames", "loads": "the load that is shed"}
 
 	var causes []string
 	for _, code := range o.DependsOn {
 		causes = append(causes, cmp.Or(words[code], code))
 	}
-	return "The answers of " + CountText(o.Rechecked, "service") + " may change, depending on " + cmp.Or(strings.Join(causes, " and "), checks)
+	return "The answers of " + CountText(o.Rechecked, "service") + " may change, depending on " + strings.Join(causes, " and ")
 }
 
 // PrintWarningsAndEffects prints the warnings of a preview, and the share of each service's clients that would get a
@@ -128,7 +127,7 @@ func PrintEffects(w io.Writer, effects []api.Effect) {
 	}
 }
 
-// byRank returns a copy of effects with the most important first. Older nodes send no ranks, and the largest first.
+// byRank returns a copy of effects with the most important first.
 func byRank(effects []api.Effect) []api.Effect {
 	return slices.SortedStableFunc(slices.Values(effects), func(a, b api.Effect) int { return cmp.Compare(a.Rank, b.Rank) })
 }
@@ -200,13 +199,10 @@ func peakMoved(e api.Effect) float64 {
 	return e.Moved
 }
 
-// effectSources describes the weights behind effects. Nodes of earlier releases name none, and count addresses.
+// effectSources describes the weights behind effects.
 func effectSources(effects []api.Effect) string {
 	sources := slices.DeleteFunc(slices.Clone(capacity.Sources), func(source string) bool {
 		return !slices.ContainsFunc(effects, func(e api.Effect) bool { return e.Source == source })
 	})
-	if len(sources) == 0 {
-		return "as a share of the world's IPv4 addresses"
-	}
 	return "clients " + capacity.DescribeSources(sources)
 }

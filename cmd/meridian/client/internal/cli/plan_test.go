@@ -23,7 +23,7 @@ func TestNewObjectTellsALineBreakFromABackslash(t *testing.T) {
 func TestDeletionSummaryOfTruncatedPlan(t *testing.T) {
 	plan := api.ConfigResult{Changes: make([]api.Edit, 1000)}
 	if got := DeletionSummary(plan); !strings.Contains(got, "unknown number") {
-		t.Errorf("an older node's full list reads as %q", got)
+		t.Errorf("a plan without totals reads as %q, want an unknown number", got)
 	}
 
 	for i := range plan.Changes {

@@ -75,22 +75,6 @@ func IsErrorKind(err error, kind string) bool {
 	return errors.As(err, &r) && r.Kind == kind
 }
 
-// RefusesField reports whether err refuses a field of a request, as a node of an earlier release does with one that it does
-// not know. The node has then recorded nothing.
-func RefusesField(err error, name string) bool {
-	refusal, ok := errors.AsType[*APIError](err)
-	if !ok {
-		return false
-	}
-
-	for _, p := range refusal.Problems {
-		if strings.HasSuffix(p.Pointer, "/"+name) {
-			return true
-		}
-	}
-	return false
-}
-
 // WithFileName records the uploaded file's name in an API error, so that its problems print as file:line. It returns
 // err.
 func WithFileName(file string, err error) error {
@@ -125,7 +109,6 @@ func ReadResponse(res *http.Response, err error) (*Response, error) {
 		return nil, fmt.Errorf("%s returned %s, which is not a Meridian API response; %s", res.Request.URL.Host, res.Status, foreignAdvice(res))
 	}
 
-	r.Code = cmp.Or(r.Code, message.LegacyCode(r.Detail))
 	if r.Code == message.NoRoute { // this version of the API has every route that commands use
 		r.Detail = "the node at " + res.Request.URL.Host + " runs an older version that lacks this feature: upgrade it or use another node"
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -49,7 +48,7 @@ func (r *attemptResult) noteProblem(res *http.Response) {
 	switch {
 	case err != nil || json.Unmarshal(body, &p) != nil:
 		r.unknown = true
-	case p.Code == message.OutcomeUnknown, strings.HasPrefix(p.Detail, "outcome unknown"): // earlier releases send no code
+	case p.Code == message.OutcomeUnknown:
 		r.unknown = true
 	case p.Code == message.SlowLeader, p.Code == message.NodeBehind:
 		r.transient = true
@@ -66,9 +65,6 @@ func (f *failoverTransport) nextRequestID(req *http.Request) string {
 
 // IgnoreRequestID makes all further writes use random request IDs, in spite of --request-id.
 func (c *Connection) IgnoreRequestID() { c.transport.requestID = "" }
-
-// ReuseRequestID gives the ID from --request-id to the next write too. The previous one must have changed nothing.
-func (c *Connection) ReuseRequestID() { c.transport.requestIDUsed.Store(false) }
 
 // isFinal reports whether a response also holds for all earlier attempts with the same request ID. A refusal does only
 // if the cluster has recorded it, and so gave it an index. A node's own refusal may be due to an earlier attempt's effect.

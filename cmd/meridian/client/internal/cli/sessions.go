@@ -47,8 +47,8 @@ func underSudo() bool {
 	return effectiveUID() == 0 && os.Getenv("SUDO_USER")+os.Getenv("DOAS_USER") != ""
 }
 
-// sessionsPath returns the path of the file of sessions. It is apart from the contexts, in which earlier releases reject
-// unknown keys, and is named after the account, because another one may run with the same HOME.
+// sessionsPath returns the path of the file of sessions. It is named after the account, because another one may run with
+// the same HOME.
 func sessionsPath() (string, error) {
 	file, err := contextsPath()
 	return fmt.Sprintf("%s.sessions-%d.json", strings.TrimSuffix(file, ".yaml"), effectiveUID()), err

@@ -61,6 +61,10 @@ cluster could not be queried.`,
 				return unknown(err)
 			}
 
+			if status.Spare == nil && (status.Leader == "" || status.Problem != "") { // the oldest nodes raise no alarm for that
+				return unknown(cli.ErrOldNode)
+			}
+
 			status.Notes = append(statusNotes(cmd.Context(), conn), status.Notes...)
 			critical, warnings := splitAlarms(status)
 			none := []string{}
@@ -99,7 +103,7 @@ cluster could not be queried.`,
 
 // statusNotes returns a note that points to meridian status if a region is down, if notifications fail, or if
 // clients are affected by a database's primaries or by endpoints that are down or drained. The check does not depend on
-// it, so an error gives no note; older nodes lack the route.
+// it, so an error gives no note.
 func statusNotes(ctx context.Context, conn *cli.Connection) []string {
 	report, _, err := cli.Decode[api.StatusReport](cli.ReadResponse(conn.GetStatus(ctx, nil)))
 	if err != nil {
@@ -121,19 +125,9 @@ func statusNotes(ctx context.Context, conn *cli.Connection) []string {
 	return []string{fmt.Sprintf("%s (for this and %d more, see meridian status)", problems[0].Summary, len(problems)-1)}
 }
 
-// splitAlarms divides the alarms in a cluster status into critical ones and warnings. Older nodes do not mark alarms as
-// critical, so it derives those from their status.
+// splitAlarms divides the alarms in a cluster status into critical ones and warnings.
 func splitAlarms(s api.ClusterStatus) (critical, warnings []string) {
 	critical = s.Critical
-	if s.Spare == nil {
-		if s.Leader == "" {
-			critical = append(critical, "the cluster has no leader and cannot accept changes")
-		}
-		if s.Problem != "" {
-			critical = append(critical, s.Node+": "+s.Problem)
-		}
-	}
-
 	for _, w := range s.Warnings {
 		if !slices.Contains(critical, w) {
 			warnings = append(warnings, w)

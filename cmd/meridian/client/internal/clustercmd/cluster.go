@@ -74,13 +74,13 @@ only those with a problem are listed, unless you pass --verbose.
 
 // printCanaryWarnings prints a warning for each running canary, naming the nodes that serve its draft.
 func printCanaryWarnings(ctx context.Context, out io.Writer, conn *cli.Connection) {
-	drafts, _, err := cli.Decode[api.DraftList](cli.ReadResponse(cli.ListOpen(ctx, conn.ListDrafts)))
+	drafts, _, err := cli.Decode[api.DraftList](cli.ReadResponse(conn.ListDrafts(ctx, cli.OnlyOpen)))
 	if err != nil {
 		return // the status is useful without this
 	}
 
 	for _, v := range drafts.Items {
-		if v.State == "open" && v.Canary != nil && v.Canary.State == "running" {
+		if v.Canary != nil && v.Canary.State == "running" {
 			fmt.Fprintf(out, "warning: a canary on %s serves draft %s (%s) until %s: meridian draft show %s\n",
 				strings.Join(v.Canary.Nodes, ", "), v.Id, v.Title, cli.FormatTime(v.Canary.EndsAt), v.Id)
 		}
@@ -119,12 +119,16 @@ A removed node's disk still holds the cluster's keys. Wipe it, or run meridian c
 			}
 
 			var params api.RemoveMemberParams
-			if force { // earlier releases reject the parameter
+			if force {
 				params.Force = &force
 			}
 			if evict {
 				params.Evict = &evict
 				dryRun.Validate = func() error {
+					if err := conn.CheckVersion(cmd.Context()); err != nil { // the oldest nodes ignore dryRun
+						return err
+					}
+
 					preview := params
 					preview.DryRun = new(true)
 					_, err := cli.ReadResponse(conn.RemoveMember(cmd.Context(), args[0], &preview))

@@ -62,6 +62,10 @@ that one instead of starting another.`,
 				return err
 			}
 
+			if err := r.conn.CheckVersion(cmd.Context()); err != nil { // the warning of exposed admins would be missing
+				return err
+			}
+
 			if r.DryRun = g.DryRun; r.DryRun {
 				err = r.preview()
 			} else {

@@ -89,23 +89,12 @@ func rekeyOrder(members []api.RekeyMember) []api.RekeyMember {
 	return slices.SortedStableFunc(slices.Values(members), func(a, b api.RekeyMember) int { return rank(a) - rank(b) })
 }
 
-// exposedRole returns the role of an exposed token or user.
-func exposedRole(item api.ExposedItem) string {
-	if item.Role != "" {
-		return item.Role
-	}
-
-	// A node of 0.8.0 gives it only as the start of the detail.
-	role, _, _ := strings.Cut(item.Detail, ",")
-	return role
-}
-
 // printRekeyRisks warns of the ways in which a thief could get the new keys too.
 func printRekeyRisks(out io.Writer, conn *cli.Connection, exposed []api.Exposure) {
 	var admins, addresses []string
 	for _, e := range exposed {
 		for _, item := range e.Items {
-			if (e.Kind == "token" || e.Kind == "user") && exposedRole(item) == policy.RoleAdmin {
+			if (e.Kind == "token" || e.Kind == "user") && item.Role == policy.RoleAdmin {
 				admins = append(admins, e.Kind+" "+item.Name)
 			}
 		}

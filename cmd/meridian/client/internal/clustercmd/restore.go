@@ -142,26 +142,15 @@ func spoolToTempFile(in io.Reader) (*os.File, error) {
 	return f, err
 }
 
-// plan previews the restore. An older node does not know skipAccess, which matters only if it would restore access.
+// plan previews the restore.
 func (r *restoreJob) plan(cmd *cobra.Command, conn *cli.Connection) (api.ConfigResult, *cli.Response, error) {
 	r.skipAccess = cmd.Flags().Changed("access") && !r.access
-	plan, response, err := r.send(cmd, conn, &api.RestoreParams{DryRun: true})
-	if err == nil || !r.skipAccess || !strings.Contains(err.Error(), "skipAccess") {
-		return plan, response, err
+	if r.skipAccess {
+		if err := conn.CheckVersion(cmd.Context()); err != nil { // the oldest nodes ignore skipAccess
+			return api.ConfigResult{}, nil, err
+		}
 	}
-
-	r.skipAccess = false
-	plan, response, err = r.send(cmd, conn, &api.RestoreParams{DryRun: true})
-	if err == nil && slices.ContainsFunc(plan.Changes, editsAccess) {
-		err = errors.New("this node's version restores tokens and users on a new cluster despite --access=false; upgrade it first")
-	}
-	return plan, response, err
-}
-
-// editsAccess reports whether an edit concerns something that --access restores.
-func editsAccess(e api.Edit) bool {
-	kind, _, _ := strings.Cut(e.Object, "/")
-	return slices.Contains([]string{"token", "user", "tsig", "access"}, kind)
+	return r.send(cmd, conn, &api.RestoreParams{DryRun: true})
 }
 
 // send uploads the backup to restore it, or to preview the restore if params.DryRun is set.
@@ -280,30 +269,10 @@ func (r *restoreJob) confirmationText(plan api.ConfigResult, terminal bool) stri
 	if gone := cli.DeletionSummary(plan); gone != "" {
 		lines = append(lines, "This deletes "+gone+".")
 	}
-	if n := countDeletedRRsets(plan); n > 0 {
-		lines = append(lines, "This deletes "+cli.CountText(n, "set")+" of records that the backup does not have.")
+	if plan.Deletes != nil && plan.Deletes.RecordSets > 0 {
+		lines = append(lines, "This deletes "+cli.CountText(plan.Deletes.RecordSets, "set")+" of records that the backup does not have.")
 	}
 	return strings.Join(append(lines, cli.WarningsWithCode(message.ControlBack, plan)...), "\n")
-}
-
-// countDeletedRRsets returns the number of RRsets that a plan deletes from zones that remain.
-func countDeletedRRsets(plan api.ConfigResult) (n int) {
-	if plan.Deletes != nil {
-		return plan.Deletes.RecordSets
-	}
-
-	whole := map[string]bool{}
-	for _, e := range plan.Changes {
-		switch {
-		case e.Op != "remove" || !strings.HasPrefix(e.Object, "zone/"):
-		case e.Field == "":
-			whole[e.Object] = true
-		case !whole[e.Object]:
-			n++
-		}
-	}
-
-	return n
 }
 
 // backUpCurrentState saves a backup of the cluster so that the restore can be undone. empty reports that this backup

@@ -56,7 +56,7 @@ An edge that is off holds back no upgrade after meridian cluster confirm-stopped
 				return nil
 			}
 
-			if f.Level < feature.GradualMoves && f.Able >= feature.GradualMoves { // earlier versions have no preview
+			if f.Level < feature.GradualMoves && f.Able >= feature.GradualMoves { // only that level moves clients
 				preview, _, err := cli.Decode[api.UpgradePreview](cli.ReadResponse(conn.PreviewUpgrade(cmd.Context())))
 				if err != nil {
 					preview.Warnings = []string{"cannot tell whether the upgrade moves the clients of a share: " + err.Error()}

@@ -51,8 +51,7 @@ func printFindings(out io.Writer, id string, c drill.Conclusion) {
 	fmt.Fprintf(out, "Read the report: meridian drill report %s\n", id)
 }
 
-// storedReport returns the parts of a run's report on which its conclusion rests, as a node stores them. The CLI thereby
-// draws the node's conclusion, even from a node of an earlier release.
+// storedReport returns the parts of a run's report on which its conclusion rests, as a node stores them.
 func storedReport(r *api.Report) *policy.EvacuationReport {
 	v := &policy.EvacuationReport{
 		ID: r.Id, Kind: "drill", Drill: r.Drill, Targets: r.Targets, Result: r.Result, Problem: r.Problem,

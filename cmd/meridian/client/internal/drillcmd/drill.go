@@ -103,15 +103,13 @@ func drillPlanNames(ctx context.Context, c *cli.Connection) (names []string) {
 
 // activeDrillNames lists the unfinished drill runs, for completion.
 func activeDrillNames(ctx context.Context, c *cli.Connection) (names []string) {
-	list, _, err := cli.Decode[api.DrillList](cli.ReadResponse(cli.ListOpen(ctx, c.ListDrills)))
+	list, _, err := cli.Decode[api.DrillList](cli.ReadResponse(c.ListDrills(ctx, cli.OnlyOpen)))
 	if err != nil {
 		return nil
 	}
 
 	for _, r := range list.Items {
-		if !r.Over {
-			names = append(names, r.Id+"\t"+r.Plan.Name+" "+string(r.Phase))
-		}
+		names = append(names, r.Id+"\t"+r.Plan.Name+" "+string(r.Phase))
 	}
 	return names
 }

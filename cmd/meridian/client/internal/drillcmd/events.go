@@ -73,12 +73,11 @@ func eventText(r api.Drill, n api.DrillNote) string {
 
 // noteText returns the text of an entry of a timeline, without the name of its step if the phase says as much.
 func noteText(n api.DrillNote) string {
-	text := drill.NoteText(n.Text) // nodes of earlier releases send it as it is stored
-	name, rest, ok := strings.Cut(text, ": ")
+	name, rest, ok := strings.Cut(n.Text, ": ")
 	if ok && (name == n.Phase || slices.Contains(builtInSteps[n.Phase], name)) {
 		return rest
 	}
-	return text
+	return n.Text
 }
 
 // builtInSteps has, by phase, the names that Meridian gives to the steps of a plan that has none of its own.

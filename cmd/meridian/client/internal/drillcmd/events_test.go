@@ -38,12 +38,11 @@ func TestEachEventHasOneLine(t *testing.T) {
 	expect(r, "")
 }
 
-// A node of an earlier release sends the timeline as it is stored.
 func TestSimulatedOutageIsNoDrain(t *testing.T) {
 	var out strings.Builder
 	newEventPrinter(&out, &out).print(api.Drill{
 		Steps:    []api.DrillStepRun{{Name: "outage", Kind: "outage", Phase: "draining"}},
-		Timeline: []api.DrillNote{{Phase: "draining", Text: "outage: the vantages voted endpoint/web/a down after 2s"}},
+		Timeline: []api.DrillNote{{Phase: "draining", Text: "outage: the nodes found server web/a down after 2s"}},
 	}, time.Now())
 
 	if want := "00:00:00.0  simulated outage the nodes found server web/a down after 2s\n"; out.String() != want {

@@ -145,8 +145,7 @@ func followTimeline(ctx context.Context, out, progress io.Writer, conn *cli.Conn
 	}
 }
 
-// awaitReport polls for the report of a run that has ended, for up to reportWait. It does not use until=finished, which
-// nodes of earlier releases reject.
+// awaitReport polls for the report of a run that has ended, for up to reportWait.
 func awaitReport(ctx context.Context, conn *cli.Connection, id string) (api.Report, error) {
 	for deadline := time.Now().Add(reportWait); ; {
 		report, _, err := cli.Decode[api.Report](cli.ReadResponse(conn.GetReport(ctx, id)))

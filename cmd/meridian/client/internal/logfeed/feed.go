@@ -62,8 +62,6 @@ type Feed struct {
 	preparedAt time.Time // when the endpoint was last found and the probes' traits were read; zero if that is due
 	retryAt    time.Time // before which nothing is sent
 	watchedAt  time.Time // when Watch was called
-
-	refusedAt map[string]time.Time // when a node last refused each of the laterFields
 }
 
 // Run follows the logs until ctx is done. Unless the feed is persistent, it also returns when standard input ends, if a
@@ -144,7 +142,7 @@ func (f *Feed) finish(ctx context.Context) error {
 
 // closePeriod ends a period, and reports the problems with its logs. missing and unread are as from pollAll.
 func (f *Feed) closePeriod(from, to time.Time, missing, unread error) {
-	if f.Verifier == nil || f.isRefused(proofField) { // only a proof can say that the other logs have it all
+	if f.Verifier == nil { // only a proof can say that the other logs have it all
 		missing, unread = nil, errors.Join(unread, missing)
 	}
 

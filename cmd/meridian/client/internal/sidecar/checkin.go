@@ -22,9 +22,6 @@ const (
 	minInterval = 50 * time.Millisecond
 	maxInterval = time.Minute
 
-	// offerAgainAfter is how long warnings are left out after a node has refused them.
-	offerAgainAfter = time.Minute
-
 	// moveInterval is the least time between two moves away from a node that is behind. It may be the only one in reach.
 	moveInterval = 15 * time.Second
 )
@@ -77,11 +74,6 @@ func (s *Sidecar) nextCheckIn(orders api.SidecarOrders, err error) time.Duration
 func (s *Sidecar) checkIn(ctx context.Context) (api.SidecarOrders, error) {
 	report := api.SidecarReport{Server: s.id.Server, Jobs: s.jobs(), Loads: s.loads()}
 	orders, res, err := cli.Decode[api.SidecarOrders](cli.ReadResponse(s.reports.CheckInSidecar(ctx, report)))
-	if cli.RefusesField(err, "warning") {
-		s.refusedAt = time.Now()
-		report.Jobs = s.jobs()
-		orders, res, err = cli.Decode[api.SidecarOrders](cli.ReadResponse(s.reports.CheckInSidecar(ctx, report)))
-	}
 	if err != nil {
 		s.reports.PreferNext()
 		return api.SidecarOrders{}, s.explainCheckIn(err)
@@ -108,11 +100,10 @@ func (s *Sidecar) jobs() (list []api.SidecarJob) {
 
 	for _, name := range names {
 		job := api.SidecarJob{Name: name, Problem: s.problems.of(name)}
-		switch {
-		case time.Since(s.refusedAt) < offerAgainAfter:
-		case name == feed.JobClose:
+		switch name {
+		case feed.JobClose:
 			job.Warning = s.closer.warning()
-		case name == feed.JobLogs:
+		case feed.JobLogs:
 			job.Warning = s.verifier.Proof().Problem
 		}
 		list = append(list, job)
@@ -152,8 +143,8 @@ func explain(err error) error {
 	switch {
 	case isDenied(err):
 		return explained{"the token is unknown, revoked or expired; to enter another, run sudo meridian sidecar setup", err}
-	case hasCode(err, message.NoRoute):
-		return explained{"the node is too old for sidecars; upgrade the cluster", err}
+	case cli.IsUnknownRequest(err):
+		return explained{cli.ErrOldNode.Error(), err}
 	}
 	return err
 }

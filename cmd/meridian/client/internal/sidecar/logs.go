@@ -17,7 +17,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/policy/feed"
-	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -86,8 +85,6 @@ func (s *Sidecar) describe(ctx context.Context) (marker.Server, webserver.Survey
 	switch {
 	case isUnknownServer(err):
 		return marker.Server{}, webserver.Survey{}, errors.New("the server is not registered yet")
-	case hasCode(err, message.NoRoute):
-		return marker.Server{}, webserver.Survey{}, errors.New("the node runs an earlier release")
 	case err != nil:
 		return marker.Server{}, webserver.Survey{}, explain(err)
 	}

@@ -86,10 +86,6 @@ func (s *Sidecar) register(ctx context.Context, dryRun bool, report func(id stri
 	for _, pool := range s.cfg.Pools {
 		server := api.FleetServer{Pool: pool, Name: s.id.Name, Addresses: s.id.Addresses, Machine: machine, DryRun: dryRun}
 		result, _, err := cli.Decode[api.FleetResult](cli.ReadResponse(s.writes.RegisterServer(ctx, server)))
-		if cli.RefusesField(err, "machine") {
-			server.Machine = ""
-			result, _, err = cli.Decode[api.FleetResult](cli.ReadResponse(s.writes.RegisterServer(ctx, server)))
-		}
 		if err != nil {
 			s.writes.PreferNext()
 			all = errors.Join(all, fmt.Errorf("cannot register in pool %s: %w", pool, explain(err)))

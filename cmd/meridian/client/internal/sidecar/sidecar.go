@@ -53,9 +53,8 @@ type Sidecar struct {
 	leaving         atomic.Bool
 
 	// These belong to the check-ins.
-	floors    map[*logfeed.Feed]loadFloor
-	movedAt   time.Time // when a node that is behind was last left
-	refusedAt time.Time // when a node of an earlier release last refused a job's warning
+	floors  map[*logfeed.Feed]loadFloor
+	movedAt time.Time // when a node that is behind was last left
 }
 
 // New returns a sidecar for valid settings. It sends nothing yet.

@@ -71,6 +71,7 @@ func TestLeaveRemovesOnlyWhatIsDrained(t *testing.T) {
 		{"the last server", api.Problem{Status: 409, Kind: "unsafe", Detail: "no answer"}, nil, false, "could not be drained: no answer"},
 		{"a revoked token", api.Problem{Status: 401, Kind: "unauthenticated"}, nil, false, "revoked"},
 		{"an old node", api.Problem{Status: 404, Kind: "not-found", Code: "no-route"}, nil, false, "too old"},
+		{"an unknown key", api.Problem{Status: 422, Kind: "invalid", Problems: []api.Mistake{{Message: `unknown key "x"`}}}, nil, false, "too old"},
 		{"not registered", api.Problem{Status: 404, Kind: "not-found"}, nil, false, ""},
 		{"the pool must not be empty", api.FleetDrain{Left: true}, api.Problem{Status: 409, Kind: "conflict"}, true, "stays in its pool, drained"},
 	} {

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -75,7 +74,7 @@ func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *cli.Connecti
 		case lifetime && text == "unlimited", flag.name == "margin" && text == "10%":
 			*flag.field = "" // the default
 		default:
-			*flag.field = daysToHours(strings.ToLower(text))
+			*flag.field = strings.ToLower(text)
 		}
 	}
 
@@ -97,15 +96,6 @@ func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *cli.Connecti
 		p.OtherSigners = cli.TrimEach(f.given.OtherSigners)
 	}
 	return p, r.Revision(), nil
-}
-
-// daysToHours rewrites a duration such as "90d" in hours, which older nodes require. It returns other text unchanged.
-func daysToHours(text string) string {
-	var d units.Duration
-	if strings.HasSuffix(text, "d") && d.UnmarshalText([]byte(text)) == nil {
-		return fmt.Sprintf("%.0fh", time.Duration(d).Hours())
-	}
-	return text
 }
 
 // signingWrite holds the flags shared by the commands that change a zone's DNSSEC signing.
