@@ -56,7 +56,7 @@ func isObjectPath(path string) bool {
 
 // list responds with all objects of the kind.
 func (o objectRoutes) list(c *gin.Context) {
-	state := readableBy(c.Request, o.s.cfg.Node.State())
+	state := o.s.cfg.Node.State()
 	plans := o.kind.ID == "drill-plan" // their list depends on more than the configuration
 	if !plans && configUnchanged(c, state) {
 		return
@@ -80,7 +80,7 @@ type objectList struct {
 
 // get responds with the object that the path names.
 func (o objectRoutes) get(c *gin.Context) {
-	state := readableBy(c.Request, o.s.cfg.Node.State())
+	state := o.s.cfg.Node.State()
 	v, rev, ok := o.kind.Get(state, o.kind.Plain(c.Param("name")))
 	if !ok {
 		o.s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no %s %q", o.kind.Text, c.Param("name")))

@@ -28,6 +28,10 @@ type parsedChanges struct {
 func (s *server) readChanges(c *gin.Context, ifMatch, key string) (parsedChanges, change.Change, error) {
 	var in changesRequest
 	data, err := readJSON(c, document.MaxSize, &in)
+	if err == nil {
+		err = checkOldExternalDNS(c.Request, in, s.cfg.Node.State())
+	}
+
 	r := s.newChangesReader(c, s.cfg.Node.State())
 	var batch change.Batch
 	if err == nil {

@@ -31,7 +31,7 @@ func (s *server) writeConfig(c *gin.Context, state *policy.State) {
 
 	format := document.YAML
 	if media != mediaYAML {
-		format, state = document.JSON, readableBy(c.Request, state)
+		format = document.JSON
 	}
 
 	text, err := document.Encode(state.Config(), format)
@@ -51,6 +51,9 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 	}
 
 	doc, data, err := s.readDocument(c)
+	if err == nil {
+		err = checkOldDeletion(c.Request, params, doc, data)
+	}
 	if err == nil {
 		err = document.Locate(data, "", validateDocument(doc, s.cfg.Node.State(), params.Merge))
 	}
@@ -73,13 +76,7 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 		return
 	}
 
-	copied := params.XDocument == "copy"
-	if isLegacyDeletion(c.Request, params, doc, data) {
-		copied = true
-		restoreOff(doc, s.cfg.Node.State())
-	}
-
-	ch.Body = change.PutConfig{Config: *doc, Merge: params.Merge, Force: params.Force, Copy: copied, RecordOptions: change.RecordOptions{
+	ch.Body = change.PutConfig{Config: *doc, Merge: params.Merge, Force: params.Force, Copy: params.XDocument == "copy", RecordOptions: change.RecordOptions{
 		ReplaceRecords: params.ReplaceRecords != nil && *params.ReplaceRecords,
 		KeepRecords:    params.KeepRecords != nil && *params.KeepRecords,
 	}}

@@ -2,12 +2,9 @@ package client
 
 import (
 	"encoding/json"
-	"io"
-	"net/http"
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -46,48 +43,6 @@ func TestPruneKeepsThePagerUntilAFileListsIt(t *testing.T) {
 	mustRunLine(t, addr, "apply --prune --yes -f -", webtest.Document)
 	if node.State().Receivers.Has("pager") {
 		t.Error("the receiver stays after a file has listed it")
-	}
-}
-
-// callAsLegacyCLI calls /config as version 0.7.0 does, and returns the response's ETag and body.
-func callAsLegacyCLI(t *testing.T, addr, method, etag, body string) (string, []byte) {
-	t.Helper()
-	req, _ := http.NewRequestWithContext(t.Context(), method, addr+"/api/v1/config", strings.NewReader(body))
-	req.Header = http.Header{"Authorization": {"Bearer " + webtest.Token}, "Content-Type": {mediaYAML}, "User-Agent": {"meridian"}, "If-Match": {etag}}
-
-	res, err := http.DefaultClient.Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer res.Body.Close()
-
-	text, err := io.ReadAll(res.Body)
-	if err != nil || res.StatusCode != http.StatusOK {
-		t.Fatalf("%s: status %d (%v): %s", method, res.StatusCode, err, text)
-	}
-	return res.Header.Get("ETag"), text
-}
-
-func TestDeleteOfEarlierReleases(t *testing.T) {
-	t.Parallel()
-	for ending, isFile := range map[string]bool{"": false, "\n": true} {
-		node, addr := startWithPager(t)
-		mustRunLine(t, addr, "apply -f -", "monitors: [{name: quiet, tcp: {port: 1}, confirm: off}]")
-
-		var config policy.Config
-		etag, text := callAsLegacyCLI(t, addr, http.MethodGet, "", "")
-		if err := json.Unmarshal(text, &config); err != nil || strings.Contains(string(text), `"off"`) {
-			t.Fatalf("0.7.0 cannot read %s (%v)", text, err)
-		}
-
-		config.Notifications = nil
-		callAsLegacyCLI(t, addr, http.MethodPut, etag, mustJSON(t, config)+ending)
-		if stays := node.State().Receivers.Has("pager"); stays != isFile {
-			t.Errorf("ending %q: the receiver stays: %t, want %t", ending, stays, isFile)
-		}
-		if out := mustRunLine(t, addr, "get monitor/quiet -o json", ""); !isFile && !strings.Contains(out, `"off"`) {
-			t.Errorf("the deletion has changed the monitor: %s", out)
-		}
 	}
 }
 
