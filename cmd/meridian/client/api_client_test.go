@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web"
@@ -88,6 +89,26 @@ func TestApplyFailsOnConcurrentChange(t *testing.T) {
 	}
 	if r := node.State().Region("eu-central"); r.Provider != "theirs" {
 		t.Errorf("their change is lost: %+v", r)
+	}
+}
+
+func TestRequestsCarryTheVersion(t *testing.T) {
+	t.Parallel()
+	node := apiServer(t, loadedNode(t)).Config.Handler
+	addr := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+		if got, want := r.UserAgent(), "meridian-cli/v0.0.0"; got != want {
+			t.Errorf("%s %s: User-Agent = %q, want %q", r.Method, r.URL.Path, got, want)
+		}
+		node.ServeHTTP(w, r)
+	})
+	mustRunLine(t, addr, "drain us-east --reason r", "")
+
+	unattended, err := cli.ConnectTo(addr, webtest.Token, "") // as a sidecar does
+	if err == nil {
+		_, err = cli.FetchCluster(t.Context(), unattended)
+	}
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 

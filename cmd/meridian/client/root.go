@@ -62,6 +62,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		SilenceUsage: true, SilenceErrors: true,
 	}
 
+	cli.SetVersion(version)
 	g := cli.AddGlobalFlags(root)
 	servers := slices.Concat(own, []*cobra.Command{externalDNSCommand(g), feedcmd.Observe(g)})
 	for _, c := range servers {

@@ -20,6 +20,20 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
 )
 
+// version is the program's version, or nil.
+var version atomic.Pointer[string]
+
+// SetVersion sets the version that all connections send, by which a node can tell which settings the program knows.
+func SetVersion(v string) { version.Store(&v) }
+
+// userAgent returns the User-Agent of requests. It must never be "meridian", which nodes take for 0.7.0 or earlier.
+func userAgent() string {
+	if v := version.Load(); v != nil && *v != "" {
+		return "meridian-cli/" + *v
+	}
+	return "meridian-cli/unknown"
+}
+
 // failoverTransport sends a request to the first address that can serve it, starting with the one that served the
 // previous request. Writes carry an Idempotency-Key, so they can be retried safely when a response is lost.
 type failoverTransport struct {
@@ -274,7 +288,7 @@ func (f *failoverTransport) setHeaders(req *http.Request) {
 	if f.token != "" {
 		req.Header.Set("Authorization", "Bearer "+f.token)
 	}
-	req.Header.Set("User-Agent", "meridian-cli") // nodes take "meridian" for 0.7.0 or earlier
+	req.Header.Set("User-Agent", userAgent())
 	if f.local {
 		localadmin.ClaimUser(req.Header)
 	}
