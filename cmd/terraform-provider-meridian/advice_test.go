@@ -7,6 +7,8 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 func TestWildcardSpelling(t *testing.T) {
@@ -53,22 +55,21 @@ func TestKeptRecordsImportID(t *testing.T) {
 
 func TestDeletionAdvice(t *testing.T) {
 	for _, c := range []struct {
-		resource, detail, want string
-		tooEarly               bool
+		resource, code, want string
+		tooEarly             bool
 	}{
-		{"pool", "pool/p is in use by service/www.example.com; remove those references first", "leave out -replace", true},
-		{"secret", `monitor "m" uses the secret "s", so the secret cannot be deleted`, "too early", true},
-		{"tsig_key", "TSIG key k is used by zone-transfer/x, so it cannot be deleted", "too early", true},
-		{"service", "the service has no answer for a client without a location, so there is nothing to copy", `last_resort = "all"`, false},
-		{"service", "cannot keep the answers of www.example.com as records", "", false},
+		{"pool", message.InUse, "leave out -replace", true},
+		{"secret", message.InUse, "too early", true},
+		{"service", message.NothingToKeep, `last_resort = "all"`, false},
+		{"service", message.KeptInSecondary, "", false},
 	} {
 		resource := tfconfig.Find(c.resource)
 		r := &managedResource{Resource: resource, store: storeOf(resource)}
 		e := &refusal{deletion: true}
-		e.Kind, e.Detail = "conflict", c.detail
+		e.Kind, e.Sentences = "conflict", []api.Sentence{{Code: c.code}}
 
 		if got := r.advice(e); !strings.Contains(got, c.want) || strings.Contains(got, "create_before_destroy = true") != c.tooEarly {
-			t.Errorf("the advice for %q is %q", c.detail, got)
+			t.Errorf("the advice for %q is %q", c.code, got)
 		}
 	}
 }

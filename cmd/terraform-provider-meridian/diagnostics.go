@@ -100,6 +100,8 @@ func (r *managedResource) advice(e *refusal) string {
 
 	obstacle, byProvider := e.obstacle()
 	switch {
+	case e.isUnknown():
+		return oldNodeAdvice
 	case e.Code == message.NeedsReview:
 		return "\n\nThe provider cannot pass a review. Make this change in a draft (`meridian draft create`), have it approved and published, and apply again."
 	case e.Code == message.NeedsForce && forces:

@@ -56,12 +56,8 @@ var remedies = map[string]struct {
 		"to exempt them, set skip_review = true on the meridian_tsig_key"},
 }
 
-// inTerraformTerms returns a message with Terraform's wording in place of its sentences, which are nil for an older node.
+// inTerraformTerms returns a message with Terraform's wording in place of its sentences.
 func inTerraformTerms(text string, sentences []api.Sentence) string {
-	if sentences == nil {
-		return legacyTerms(text)
-	}
-
 	for _, s := range sentences {
 		remedy, ok := remedies[s.Code]
 		if !ok || len(s.Args) < remedy.args {
@@ -78,13 +74,12 @@ func inTerraformTerms(text string, sentences []api.Sentence) string {
 }
 
 // sentencesOf returns the sentences of a refusal, or of a mistake that the provider has found with the cluster's rules.
-// It returns nil only for a refusal from an older node.
 func sentencesOf(err error) []api.Sentence {
 	if e, ok := errors.AsType[*refusal](err); ok {
 		return e.Sentences
 	}
 
-	list := []api.Sentence{}
+	var list []api.Sentence
 	if e, ok := errors.AsType[*apierr.Error](err); ok {
 		for _, s := range e.Sentences() {
 			list = append(list, api.Sentence{Code: s.Code, Args: s.Args, Text: s.Text})
@@ -94,16 +89,19 @@ func sentencesOf(err error) []api.Sentence {
 }
 
 // errorText returns an error's message in Terraform's terms.
-func errorText(err error) string { return inTerraformTerms(err.Error(), sentencesOf(err)) }
+func errorText(err error) string {
+	text := inTerraformTerms(err.Error(), sentencesOf(err))
+	if e, ok := errors.AsType[*refusal](err); ok && e.isUnknown() {
+		text += oldNodeAdvice
+	}
+	return text
+}
 
 // obstacle returns message.InUse or message.NothingToKeep if that is why a deletion was refused, and otherwise "". It also
 // reports whether a provider is among the object's users.
 func (r *refusal) obstacle() (code string, byProvider bool) {
-	switch {
-	case r.Kind != "conflict" || !r.deletion:
+	if r.Kind != "conflict" || !r.deletion {
 		return "", false
-	case r.Sentences == nil:
-		return legacyObstacle(r.Detail)
 	}
 
 	isProvider := func(id string) bool { return strings.HasPrefix(id, "provider/") }

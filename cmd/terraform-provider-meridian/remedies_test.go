@@ -235,20 +235,31 @@ func TestRemediesDoNotDependOnWording(t *testing.T) {
 	}
 }
 
-func TestOnlyOlderNodesAreReadByTheirWords(t *testing.T) {
+func TestOnlyKnownSentencesAreReworded(t *testing.T) {
 	const detail = "pool/p is in use by service/www.example.com; see meridian zone list"
-	for sentences, isRead := range map[string]bool{
-		``:                  true,
-		`, "sentences": []`: false,
-		`, "sentences": [{"code": "of-a-later-version", "text": "see meridian zone list"}]`: false,
-		`, "sentences": [{"code": "unknown-zone", "text": "see meridian zone list"}]`:       false,
+	for _, sentences := range []string{
+		``,
+		`, "sentences": []`,
+		`, "sentences": [{"code": "of-a-later-version", "text": "see meridian zone list"}]`,
+		`, "sentences": [{"code": "unknown-zone", "text": "see meridian zone list"}]`,
 	} {
 		body := fmt.Appendf(nil, `{"kind": "conflict", "detail": %q%s}`, detail, sentences)
-		got := shown("pool", true, http.StatusConflict, body)
+		if got := shown("pool", true, http.StatusConflict, body); got != detail+"\n" {
+			t.Errorf("for %s, the user reads %q, want the node's words", body, got)
+		}
+	}
+}
 
-		reworded := strings.Contains(got, "add a meridian_zone") && strings.Contains(got, "too early")
-		if (isRead && !reworded) || (!isRead && got != detail+"\n") {
-			t.Errorf("for %s, the user reads %q; want reworded = %t", body, got, isRead)
+func TestRefusalNamesOldNode(t *testing.T) {
+	for request, want := range map[string]bool{
+		`PUT /later/p {}`:                          true,
+		`DELETE /pools/p?later=true {}`:            true,
+		`PUT /pools/q {"name": "q", "later": 1}`:   true,
+		`PUT /pools/q {"name": "q", "region": ""}`: false,
+	} {
+		status, body := lastResponse(t, []string{request})
+		if got := shown("pool", false, status, body); status < 400 || strings.Contains(got, "too old") != want {
+			t.Errorf("%s: status %d, and the user reads %q; want a refusal that blames the version: %t", request, status, got, want)
 		}
 	}
 }

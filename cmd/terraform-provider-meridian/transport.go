@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -193,6 +194,15 @@ type refusal struct {
 }
 
 func (r *refusal) Error() string { return r.Detail }
+
+// oldNodeAdvice is the paragraph that follows the refusal of a node that is too old.
+const oldNodeAdvice = "\n\nThe node's version is too old for this provider. Upgrade the cluster, or use the provider of the node's version."
+
+// isUnknown reports whether the node does not know a route, a parameter or a key of the request, and so is too old.
+func (r *refusal) isUnknown() bool {
+	return r.Code == message.NoRoute || message.LegacyUnknownInput(r.Detail) ||
+		slices.ContainsFunc(r.Problems, func(p api.Mistake) bool { return message.LegacyUnknownInput(p.Message) })
+}
 
 // refusedAs reports whether err is a refusal of the given kind, such as "not-found".
 func refusedAs(err error, kind string) bool {
