@@ -76,7 +76,7 @@ func (s *server) displayWarnings(response any) {
 	}
 }
 
-// warningCodes lists the warnings that have a code, even if the outcome comes from an older leader.
+// warningCodes lists the warnings that have a code, even if the outcome was stored below feature level 12.
 func warningCodes(out policy.Outcome) (list []api.WarningCode) {
 	for _, w := range out.Codes {
 		list = append(list, api.WarningCode(w))

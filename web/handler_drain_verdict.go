@@ -170,8 +170,8 @@ func (s *server) addDestinations(facts *tail.Facts, endpoints []string, measured
 	}
 }
 
-// qualifyTail gives t a problem if its total looks better than the evidence is. Programs that were written before the
-// verdict compare the total with their own threshold, unless there is a problem.
+// qualifyTail gives t a problem if its total looks better than the evidence is. A script may compare the total with its
+// own threshold, unless there is a problem.
 func qualifyTail(t *api.Tail, q tail.Query, evidence *tail.Curve, facts tail.Facts) {
 	reasons := slices.Concat(facts.Obstacles, facts.Doubts)
 	if hidden := evidence.Hidden(); hidden != "" {

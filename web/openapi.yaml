@@ -4018,7 +4018,7 @@ components:
         kind: {type: string, description: The kind of error; see the table at the top., examples: [stale]}
         code: {type: string, description: 'A stable code for `detail`: the kind, or a more specific one such as `needs-force`, `needs-review` or `outcome-unknown`.', examples: [needs-force]}
         problems: {type: array, description: Every validation error found., items: {$ref: '#/components/schemas/Mistake'}}
-        sentences: {type: array, x-omitempty: false, description: 'The parts of `detail` and `problems` that a client can say in its own terms, outermost first. Absent if the text may come from an earlier version.', items: {$ref: '#/components/schemas/Sentence'}}
+        sentences: {type: array, x-omitempty: false, description: 'The parts of `detail` and `problems` that a client can say in its own terms, outermost first. Absent if the text was stored for a retry without them.', items: {$ref: '#/components/schemas/Sentence'}}
         request: {type: string, description: 'For a write whose outcome is unknown: the Idempotency-Key to retry it with.'}
       examples: [{"type": "urn:meridian:problem:stale", "title": "Based on an older revision", "status": 412, "detail": "pool \"web-eu\" is now at revision 18, but this change is based on 17; reload it and try again", "kind": "stale"}]
     Mistake:
@@ -7462,7 +7462,7 @@ components:
       description: Whether a server should close its clients' connections.
       required: [drained, state]
       properties:
-        close: {type: boolean, x-go-type-skip-optional-pointer: false, description: 'A failure, control or drill has kept the server out of all of this node''s answers for the TTL window, and its clients have a working place to go; unreliable endpoints count as one only if this server is down. Failures include a pool below minAvailable and a standby that fails its requests, but a healthy standby is never told to close. It never means that the server may be powered off. Older nodes leave it out; use `drained` then.'}
+        close: {type: boolean, x-go-type-skip-optional-pointer: false, description: 'A failure, control or drill has kept the server out of all of this node''s answers for the TTL window, and its clients have a working place to go; unreliable endpoints count as one only if this server is down. Failures include a pool below minAvailable and a standby that fails its requests, but a healthy standby is never told to close. It never means that the server may be powered off.'}
         drained: {type: boolean, description: 'The endpoint is drained, this node''s part of the TTL window has closed, and its clients have somewhere else to go. Other nodes and secondaries are ignored, because they often fail together with a region.'}
         state:
           type: string
@@ -9466,7 +9466,7 @@ components:
         lastHeard: {$ref: '#/components/schemas/Duration', description: 'The time since the member''s last report, or an edge''s last call.'}
         warnings: {type: array, items: {type: string}, description: 'Problems that the member reports, such as a full disk.'}
         critical: {type: array, items: {type: string}, description: The member's critical warnings.}
-        alarms: {type: array, items: {$ref: '#/components/schemas/Alarm'}, description: 'The member''s warnings and notes with their codes. Absent from older versions.'}
+        alarms: {type: array, items: {$ref: '#/components/schemas/Alarm'}, description: 'The member''s warnings and notes with their codes.'}
         version: {type: string, examples: [v0.7.0], description: 'The Meridian version. Like clock and certificate, it is absent if the member is unreachable or too old to report it.'}
         clock: {$ref: '#/components/schemas/ClockDifference', x-go-type: '*ClockDifference', description: The member's clock offset from this node. Absent for this node itself.}
         backups: {$ref: '#/components/schemas/BackupStatus', x-go-type: '*BackupStatus', description: 'Absent if the member schedules no backups, is unreachable or is too old to report them.'}

@@ -10,7 +10,7 @@ import (
 )
 
 // lacksSentencesKey is the gin context key that is true if a write's refusal may lack its sentences. The response then
-// has no list of them, as if it came from an older node.
+// has no list of them.
 const lacksSentencesKey = "lacksSentences"
 
 // refusalSentences returns the sentences of an error response, of which a batch's own comes first. It never returns nil.

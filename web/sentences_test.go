@@ -1,7 +1,6 @@
 package web
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"net/http/httptest"
@@ -16,17 +15,11 @@ import (
 )
 
 // follower is a node that gets its outcomes from the leader, as JSON.
-type follower struct {
-	*webtest.Node
-	olderLeader bool
-}
+type follower struct{ *webtest.Node }
 
 func (n follower) Propose(ctx context.Context, c change.Change) (policy.Outcome, error) {
 	sent, _ := n.Node.Propose(ctx, c)
 	data, err := json.Marshal(sent)
-	if n.olderLeader {
-		data = bytes.ReplaceAll(data, []byte(`"sentence`), []byte(`"unknown`))
-	}
 
 	var out policy.Outcome
 	if err == nil {
@@ -48,19 +41,17 @@ func TestSentencesOfForwardedAndRepeatedWrites(t *testing.T) {
 	for name, c := range map[string]struct {
 		change       string
 		level        int
-		olderLeader  bool
 		first, retry string
 	}{
-		"with a code":     {change: coded, level: feature.Codes, first: listed, retry: listed},
-		"without a code":  {change: uncoded, level: feature.Codes, first: "[batch-refused]", retry: "absent"},
-		"hashed text":     {change: coded, level: feature.Codes - 1, first: listed, retry: "absent"},
-		"an older leader": {change: coded, level: feature.Codes, olderLeader: true, first: "absent", retry: "absent"},
+		"with a code":    {change: coded, level: feature.Codes, first: listed, retry: listed},
+		"without a code": {change: uncoded, level: feature.Codes, first: "[batch-refused]", retry: "absent"},
+		"hashed text":    {change: coded, level: feature.Codes - 1, first: listed, retry: "absent"},
 	} {
 		node := webtest.New()
 		node.SetFeature(c.level)
 		s := newTestServer()
 		s.cfg.Registry = nil
-		s.cfg.Node = follower{node, c.olderLeader}
+		s.cfg.Node = follower{node}
 
 		for attempt, want := range []string{c.first, c.retry} {
 			r := httptest.NewRequest("POST", basePath+"/changes", strings.NewReader(`{"changes": [`+c.change+`]}`))

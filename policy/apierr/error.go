@@ -85,7 +85,7 @@ func (e *Error) WithCode(code string) *Error {
 	return e
 }
 
-// GetCode returns the code, even of a refusal from an older node. It is "" if there is none.
+// GetCode returns the code, even of a refusal that was stored below feature level 12. It is "" if there is none.
 func (e *Error) GetCode() string { return cmp.Or(e.Code, message.LegacyCode(e.Message)) }
 
 // Summary returns Message as a Text.

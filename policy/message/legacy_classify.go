@@ -7,9 +7,9 @@ import (
 )
 
 // This is the only file that reads a message's words. It is for text that has no code, because it was stored below
-// feature level 12 or comes from an older node. Those words no longer change, and nothing needs to be added here.
+// feature level 12 or comes from a node that is too old. Those words no longer change, and nothing needs to be added here.
 
-// LegacyCode returns the code of a message from an older node, or "".
+// LegacyCode returns the code of a message that was stored without one, or "".
 func LegacyCode(text string) string {
 	for _, m := range legacyCodes {
 		if m.words.MatchString(text) {
@@ -19,24 +19,19 @@ func LegacyCode(text string) string {
 	return ""
 }
 
-// legacyCodes holds the patterns by which [LegacyCode] recognizes the messages of older nodes.
+// legacyCodes holds the patterns by which [LegacyCode] recognizes messages.
 var legacyCodes = []struct {
 	code  string
 	words *regexp.Regexp
 }{
 	{NeedsForce, regexp.MustCompile(`^it is refused as it is: |force \(--force, or \?force=true\)$`)},
 	{NeedsReview, regexp.MustCompile(`(make a draft of it|create a draft) \(meridian draft create\)$`)},
-	{Unreadable, regexp.MustCompile(`the document cannot be read$`)},
-	{NoRoute, regexp.MustCompile(`^there is nothing at /`)},
 	{NoRollback, regexp.MustCompile(`: no rollback reaches beyond revision \d+$`)},
 	{ControlBack, regexp.MustCompile(` comes back, as control/\S+: lift it if it is over$`)},
-	{NotMember, regexp.MustCompile(`^\S+ is not a member any more$`)},
-	{LeftBehind, regexp.MustCompile(`^the cluster was recovered without \S+, which must rejoin it$`)},
-	{ReferencesMissing, regexp.MustCompile(`^probing\.reference needs \d+ targets `)},
 	{SignedImport, regexp.MustCompile(` is signed \(DNSSEC\), (and its signatures are not served|but Meridian does not serve imported signatures)`)},
 }
 
-// legacyBatch matches the prefix that older nodes put before the cause of a rejected batch.
+// legacyBatch matches the prefix that feature levels below 12 store before the cause of a rejected batch.
 var legacyBatch = regexp.MustCompile(`^change \d+ of \d+ \(\S+\) is refused, so none is made: `)
 
 // LegacyCause returns the refusal of a batch without the number of the change.

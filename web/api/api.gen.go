@@ -3006,7 +3006,7 @@ type DrainOutlook struct {
 //
 // Examples: {"close":true,"drained":true,"state":"drained"}
 type DrainStatus struct {
-	// Close A failure, control or drill has kept the server out of all of this node's answers for the TTL window, and its clients have a working place to go; unreliable endpoints count as one only if this server is down. Failures include a pool below minAvailable and a standby that fails its requests, but a healthy standby is never told to close. It never means that the server may be powered off. Older nodes leave it out; use `drained` then.
+	// Close A failure, control or drill has kept the server out of all of this node's answers for the TTL window, and its clients have a working place to go; unreliable endpoints count as one only if this server is down. Failures include a pool below minAvailable and a standby that fails its requests, but a healthy standby is never told to close. It never means that the server may be powered off.
 	Close *bool `json:"close,omitempty"`
 
 	// Drained The endpoint is drained, this node's part of the TTL window has closed, and its clients have somewhere else to go. Other nodes and secondaries are ignored, because they often fail together with a region.
@@ -5489,7 +5489,7 @@ type MemberStatus struct {
 	// Agent The member only runs probes. It has no DNS, API or Raft role.
 	Agent bool `json:"agent,omitempty,omitzero"`
 
-	// Alarms The member's warnings and notes with their codes. Absent from older versions.
+	// Alarms The member's warnings and notes with their codes.
 	Alarms []Alarm `json:"alarms,omitempty,omitzero"`
 
 	// Api Address of the API.
@@ -6954,7 +6954,7 @@ type Problem struct {
 	// Request For a write whose outcome is unknown: the Idempotency-Key to retry it with.
 	Request string `json:"request,omitempty,omitzero"`
 
-	// Sentences The parts of `detail` and `problems` that a client can say in its own terms, outermost first. Absent if the text may come from an earlier version.
+	// Sentences The parts of `detail` and `problems` that a client can say in its own terms, outermost first. Absent if the text was stored for a retry without them.
 	Sentences []Sentence `json:"sentences,omitzero"`
 
 	// Status The HTTP status.
