@@ -93,14 +93,5 @@ export default {
       await s.go(page, '/')
       await s.put('DELETE', '/drill-plans/moving')
     })
-
-    await s.step('the page follows an older node by its events, and may write', async () => {
-      await page.route('**/events?changes=true', (route) => route.fulfill({ status: 400 }))
-      await s.go(page, '/drills')
-      await s.sees(page.getByRole('link', { name: 'leave-us-east' }).first())
-      await savePlan('us-east')
-      await page.getByRole('link', { name: 'moving' }).first().click()
-      await s.confirm(page, 'Delete', { reason: 'unused' })
-    })
   },
 }

@@ -73,14 +73,11 @@ export function listen(qc: QueryClient): () => void {
     const dead = new AbortController()
     let watch = setTimeout(() => dead.abort(), silence)
     try {
-      const open = (query: string) => fetch(`/api/v1/events${query}`, {
+      const res = await fetch('/api/v1/events?changes=true', {
         credentials: 'same-origin',
         headers: last ? { 'Last-Event-ID': last } : {},
         signal: AbortSignal.any([stop.signal, dead.signal]),
       })
-      let res = await open('?changes=true')
-      const olderNode = res.status === 400 // it has no notices of changes, so every event stands for one
-      if (olderNode) res = await open('')
       if (!res.ok || !res.body) return res.status
       if (live.state === 'lost') { // it may be another node, or another run of it
         forgetRevisions()
@@ -107,7 +104,6 @@ export function listen(qc: QueryClient): () => void {
           fresh.set(idOf(ev), ev)
           if (serverTime(Date.now()) - Date.parse(ev.at) >= performance.now() + clockError) continue
           if (m.event === 'window') again.changed(mayShowWindows)
-          else if (olderNode) again.changed()
         }
         if (fresh.size > 0) set({ events: [...[...fresh.values()].reverse(), ...live.events.filter((e) => !fresh.has(idOf(e)))].slice(0, 200) })
       }

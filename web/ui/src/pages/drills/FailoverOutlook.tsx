@@ -4,7 +4,6 @@ import { useQuery } from '@tanstack/react-query'
 import { type ReactNode, useLayoutEffect, useState } from 'react'
 
 import type { Schemas } from '../../api/client'
-import { problemOf } from '../../api/problem'
 import { get } from '../../api/queries'
 import { Effects } from '../../shared/Effect'
 import { Loaded } from '../../shared/Page'
@@ -56,14 +55,12 @@ export function FailoverOutlook({ plan, run, setReady, children }: Props) {
     return () => setReady(false)
   }, [ready, setReady])
 
-  // An older node refuses to preview a run.
+  // An approver still needs the steps.
   if (run && preview.error && !preview.data)
     return (
       <>
         <PlannedSteps steps={remaining(run.steps)} />
-        <Text size="sm">
-          This node cannot show who would move. {problemOf(preview.error).status !== 400 && preview.error.message}
-        </Text>
+        <Text size="sm">This node cannot show who would move. {preview.error.message}</Text>
       </>
     )
 

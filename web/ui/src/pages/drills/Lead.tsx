@@ -10,7 +10,7 @@ import { Result } from './Result'
 import { hadOutage, stagesOf } from './stages'
 import { type Report, recoveryText, resultOf } from './words'
 
-/** The node's conclusion of a report. A node of an earlier release sends none. */
+/** The node's conclusion of a report. Lists of reports have none. */
 const conclude = (report: Report): NonNullable<Report['conclusion']> =>
   report.conclusion ?? { result: { tone: 'unknown', text: `Result: ${resultOf(report.result, report.met).word}.` } }
 
