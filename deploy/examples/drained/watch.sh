@@ -35,8 +35,7 @@ ask() {
 			curl -fsS -m 3 -H @- -G --data-urlencode "endpoint=$endpoint" "${addr%/}/api/v1/drained" 2>&1); then
 			state=$(echo "$reply" | sed -n 's/.*"state": *"\([a-z]*\)".*/\1/p')
 			case $(echo "$reply" | tr -d ' ') in
-			*'"close":false'*) ;;
-			*'"close":true'* | *'"state":"drained"'*) close=true ;; # an older node sends only the state
+			*'"close":true'*) close=true ;;
 			esac
 			return
 		fi

@@ -24,8 +24,10 @@ set -- endpoint/web/a flag close reload
 
 func TestWatchScriptReloads(t *testing.T) {
 	const (
-		failed  = `{"close":true,"drained":false,"state":"serving"}`
-		serving = `{"close":false,"drained":false,"state":"serving"}`
+		draining = `{"close":false,"drained":true,"state":"draining"}`
+		drained  = `{"close": true, "drained": true, "state": "drained"}`
+		failed   = `{"close":true,"drained":false,"state":"serving"}`
+		serving  = `{"close":false,"drained":false,"state":"serving"}`
 	)
 
 	for name, c := range map[string]struct {
@@ -33,10 +35,10 @@ func TestWatchScriptReloads(t *testing.T) {
 		reloads, want string
 	}{
 		"a failure":     {[]string{serving, failed, failed, serving}, "true", "1:close 3:"},
-		"an older node": {[]string{`{"state":"draining"}`, `{"state": "drained"}`, "error"}, "true", "1:close 2:"},
+		"a lost node":   {[]string{draining, drained, "error"}, "true", "1:close 2:"},
 		"nowhere to go": {[]string{`{"close": false, "drained": true, "state": "drained"}`}, "true", ""},
 		"a dead server": {slices.Repeat([]string{failed}, 20), "false", "0:close 1:close 4:close 11:close"},
-		"two drains":    {slices.Repeat([]string{`{"state":"draining"}`, `{"state":"drained"}`, serving}, 2), "true", "1:close 2: 4:close 5:"},
+		"two drains":    {slices.Repeat([]string{draining, drained, serving}, 2), "true", "1:close 2: 4:close 5:"},
 		"a flapping server": {
 			slices.Concat(slices.Repeat([]string{failed, serving}, 10), slices.Repeat([]string{serving}, 30)), "true", "0:close 1: 2:close 48:",
 		},
