@@ -148,7 +148,7 @@ func TestKeyImportSkipsUnpublishedKeys(t *testing.T) {
 }
 
 func TestKeyImportTakesABackupNewerThanTheZonesRecords(t *testing.T) {
-	tier.NotQuick(t)
+	tier.Gate(t)
 
 	from := newLoadedRig(t)
 	to := newLoadedRig(t)

@@ -77,7 +77,7 @@ func TestSigningRetryStartsNoSecondRollover(t *testing.T) {
 }
 
 func TestSigningKeysMoveToAnotherCluster(t *testing.T) {
-	tier.NotQuick(t)
+	tier.Gate(t)
 
 	from, to := newLoadedRig(t), newLoadedRig(t)
 	from.send("POST", dnssecPath+"/import", bindKeyImport).wantStatus(200)

@@ -94,7 +94,7 @@ func TestSessionLifecycle(t *testing.T) {
 
 // TestSessionEnds checks each event that must end a session at once.
 func TestSessionEnds(t *testing.T) {
-	tier.NotQuick(t)
+	tier.Gate(t)
 
 	for name, end := range map[string]func(t *testing.T, s *server, b *browser){
 		"idle": func(t *testing.T, s *server, b *browser) {
@@ -213,7 +213,7 @@ func TestCrossSiteRequestsAndCookieSecurity(t *testing.T) {
 // TestPasswordGuessingIsLimited checks that all failed logins get the same response and are soon rate-limited, and that
 // guesses from another address do not lock the user out (S-11).
 func TestPasswordGuessingIsLimited(t *testing.T) {
-	tier.NotQuick(t)
+	tier.Gate(t)
 
 	s := newServerWithUser(t)
 	now := webtest.Start
@@ -266,7 +266,7 @@ func TestPasswordGuessingIsLimited(t *testing.T) {
 }
 
 func TestChangeOwnPassword(t *testing.T) {
-	tier.NotQuick(t)
+	tier.Gate(t)
 
 	s := newServerWithUser(t)
 	b, elsewhere := newBrowser(t, s), newBrowser(t, s)

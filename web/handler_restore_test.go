@@ -87,7 +87,7 @@ func TestRestoreDryRun(t *testing.T) {
 
 // Credentials in a passphrase-protected backup need the passphrase, and any that are lost cause an error or a warning.
 func TestRestoreCredentials(t *testing.T) {
-	tier.NotQuick(t)
+	tier.Gate(t)
 
 	r := newLoadedRig(t)
 	r.send("PUT", "/secrets/probe", `{"value":"old"}`).wantStatus(201)

@@ -50,7 +50,7 @@ func zoneChange(zone string, serial int, more string) string {
 
 // An undo must leave the same content as a history without that revision.
 func TestUndoKeepsLaterRevisions(t *testing.T) {
-	tier.NotQuick(t)
+	tier.Gate(t)
 
 	const dropService = `{"deleteObject":{"object":"service/www.example.com"}}`
 	const dropRecord = `{"editZone":{"zone":"example.com","updates":[{"op":"deleteName","name":"old.example.com"}]}}`

@@ -27,6 +27,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -143,6 +144,7 @@ func writeFile(t *testing.T, file string, text []byte) {
 // TestDefaultProxyIsNotLocal checks that a proxy is detected even with its default configuration, which adds no
 // forwarding headers.
 func TestDefaultProxyIsNotLocal(t *testing.T) {
+	tier.Gate(t)
 	for name, c := range map[string]struct{ program, as, headers string }{
 		"nginx by default":                 {"nginx", "", ""},
 		"nginx that keeps the Host":        {"nginx", "", "proxy_http_version 1.1; proxy_set_header Host $host;"},
@@ -230,6 +232,7 @@ func selfSignedCert(t *testing.T) (cert, key []byte) {
 
 // TestDocumentedProxies runs the configurations in docs/operate/install.md.
 func TestDocumentedProxies(t *testing.T) {
+	tier.Gate(t)
 	for _, kind := range []string{"nginx", "caddy", "haproxy"} {
 		t.Run(kind, func(t *testing.T) {
 			api, _ := listenAPI(t)

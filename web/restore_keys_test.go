@@ -48,7 +48,7 @@ func TestRestoreChecksPassphraseWithoutCredentials(t *testing.T) {
 }
 
 func TestRestoreWithRetiredPassphrase(t *testing.T) {
-	tier.NotQuick(t)
+	tier.Gate(t)
 
 	r := newLoadedRig(t)
 	r.send("PUT", "/secrets/probe", `{"value":"old"}`).wantStatus(201)

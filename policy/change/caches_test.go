@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/internal/caches"
@@ -100,12 +101,8 @@ func resultOf(t *testing.T, s *policy.State, o policy.Outcome) string {
 }
 
 func TestCachesDoNotChangeReleasedLogs(t *testing.T) {
-	releases := recordedReleases
-	if testing.Short() {
-		releases = []string{"7b7fc10"}
-	}
-
-	for _, release := range releases {
+	tier.Gate(t)
+	for _, release := range recordedReleases {
 		t.Run(release, func(t *testing.T) { compareWarmAndCold(t, readRecorded(t, release)) })
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
@@ -64,6 +65,7 @@ func reworded(t *testing.T, s *policy.State) (_ *policy.State, n int) {
 
 // The recorded changes are applied at feature.Codes, to a state and to its copy in other words. Both must reach the same hash.
 func TestWordingDoesNotAffectHash(t *testing.T) {
+	tier.Gate(t)
 	lines := readRecorded(t, "2cb4030")
 	states, differed := make([]*policy.State, len(lines)+1), 0
 	for i, r := range lines {
@@ -73,8 +75,7 @@ func TestWordingDoesNotAffectHash(t *testing.T) {
 			t.Fatalf("line %d: %v", i+1, err)
 		}
 
-		sampled := !testing.Short() || i%10 == 0
-		if sampled && r.State == nil && before.Feature == feature.Codes {
+		if r.State == nil && before.Feature == feature.Codes {
 			other, n := reworded(t, before)
 			differed += n
 			other, _, _ = r.apply(nil, other)

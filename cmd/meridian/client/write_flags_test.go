@@ -169,7 +169,7 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 // TestPrintedUndoRestoresState runs each write command and the undo command that it prints, and compares the state
 // before and after.
 func TestPrintedUndoRestoresState(t *testing.T) {
-	tier.NotQuick(t)
+	tier.Gate(t)
 
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	node := loadedNode(t)

@@ -19,7 +19,7 @@ func newCaller() *Notifier {
 }
 
 func TestCallOutlastsANotification(t *testing.T) {
-	tier.NotQuick(t)
+	tier.Gate(t)
 	t.Parallel()
 
 	// The receiver finishes a call only once a notification, which it was sent later, has timed out.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/geo"
@@ -89,6 +90,7 @@ func (d difference) explain(history []replies, releases []string) (names []strin
 // TestUpgradesMoveNobody compares the answers of each release with those of this version.
 // Every difference must belong to a correction that the changelog names.
 func TestUpgradesMoveNobody(t *testing.T) {
+	tier.Gate(t)
 	page, err := os.ReadFile("../../../../CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)
@@ -103,10 +105,6 @@ func TestUpgradesMoveNobody(t *testing.T) {
 	explained := map[string]int{}
 	var valid, failures int
 	for seed := range corpusSize {
-		if testing.Short() && seed%8 != 0 {
-			continue
-		}
-
 		sc := newGenerator(seed).scenario()
 		c, err := sc.config()
 		var now []string
@@ -155,7 +153,7 @@ func TestUpgradesMoveNobody(t *testing.T) {
 			t.Errorf("CHANGELOG.md does not list the correction %q", c.name)
 		}
 	}
-	if !testing.Short() && len(explained) != len(corrections) {
+	if len(explained) != len(corrections) {
 		t.Errorf("only these corrections are still needed: %q", slices.Sorted(maps.Keys(explained)))
 	}
 }

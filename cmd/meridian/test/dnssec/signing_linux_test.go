@@ -18,6 +18,7 @@ import (
 
 // TestLab signs zones while validators watch. It ends with a wrong DS, to show that they would notice a fault.
 func TestLab(t *testing.T) {
+	tier.Gate(t)
 	l := newLab(t)
 	l.hostZones()
 	a := l.watchValidators(labZones, labQuestions)

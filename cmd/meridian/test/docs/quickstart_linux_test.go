@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // TestQuickstart runs the commands of the quickstart against the demo, whose fixed ports need a network namespace.
 func TestQuickstart(t *testing.T) {
+	tier.Gate(t)
 	t.Parallel()
 	s := newPageShell(t, "quickstart", "", t.TempDir(), "dig", "curl")
 

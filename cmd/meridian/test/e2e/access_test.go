@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // browserRequest calls node i's API as the web UI does, with cookies instead of a token. It returns the status, body
@@ -55,6 +56,7 @@ func runCLIWithInput(c *harness.Cluster, i int, input string, args ...string) (s
 // it has ended. No file or log contains a password, cookie or token (S-19). A local operator can drain a region on a
 // node without a leader, and that drain can be lifted later.
 func TestE2EAccess(t *testing.T) {
+	tier.Gate(t)
 	t.Parallel()
 	c := harness.NewCluster(t)
 	c.StartAndConfigure(harness.FastMonitor, 5)

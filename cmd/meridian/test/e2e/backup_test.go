@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // backupPage is the page in docs/ whose commands TestE2EBackup runs.
@@ -38,6 +39,7 @@ func runDocSection(c *harness.Cluster, page, heading, dir string) {
 // TestE2EBackup runs the commands of docs/operate/backup.md while each node gets 200 queries a second, none of which may fail.
 // Then two of three nodes die, and the survivor's backup is restored into a new cluster.
 func TestE2EBackup(t *testing.T) {
+	tier.Gate(t)
 	t.Parallel()
 	c, dir := harness.NewCluster(t), t.TempDir()
 	c.StartAndConfigure(harness.FastMonitor, 5)

@@ -16,6 +16,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 var updateTranscripts = flag.Bool("update-transcripts", false, "write what the commands print into testdata/script")
@@ -35,6 +36,7 @@ var updateTranscripts = flag.Bool("update-transcripts", false, "write what the c
 //
 // The condition [lagged] holds if a node was too slow to confirm the write of the last meridian command.
 func TestScripts(t *testing.T) {
+	tier.Gate(t)
 	t.Parallel()
 	c := harness.NewCluster(t)
 	c.StartAndConfigure(harness.FastMonitor, 5)

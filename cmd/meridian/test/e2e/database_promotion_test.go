@@ -13,6 +13,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -27,6 +28,7 @@ type postgresPair struct {
 // The writers' service follows a PostgreSQL promotion, and the readers' service falls back to the new primary. When the
 // old primary returns and still claims the role, the answer stays, and both are reported as rivals.
 func TestE2EPromotion(t *testing.T) {
+	tier.Gate(t)
 	t.Parallel()
 	c := harness.NewCluster(t)
 	pairs := make([]postgresPair, 1)

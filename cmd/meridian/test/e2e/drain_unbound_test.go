@@ -17,6 +17,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // startUnbound starts an unbound that queries the cluster's nodes for example.com, and returns its address.
@@ -68,6 +69,7 @@ func resolveWWW(addr string) ([]string, error) {
 // Behind a real caching resolver, the region's own log shows no client later than the TTL plus two seconds after the
 // drain command returns. Undraining brings the clients back.
 func TestE2EDrainBehindUnbound(t *testing.T) {
+	tier.Gate(t)
 	t.Parallel()
 	harness.RequireProgram(t, "unbound")
 	const ttl = 5 * time.Second

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // A region whose backends die leaves every node's answers without a lost or empty answer, and returns when they
@@ -68,6 +69,7 @@ func TestE2EFailover(t *testing.T) {
 
 // After kill -9 of the leader, the other nodes lose no query, elect a new leader and change no verdict.
 func TestE2ELeaderKilled(t *testing.T) {
+	tier.Gate(t)
 	t.Parallel()
 	c := harness.NewCluster(t)
 	c.StartAndConfigure(harness.FastMonitor, 5)
@@ -144,6 +146,7 @@ func assertOnlyLeaderChanges(c *harness.Cluster, events <-chan harness.Event, be
 // All nodes are killed right after a write and a drain. Each one, restarted alone, answers with the drain in force and
 // promptly refuses writes. The same holds without its Raft directory.
 func TestE2EColdStartAlone(t *testing.T) {
+	tier.Gate(t)
 	t.Parallel()
 	c := harness.NewCluster(t)
 	c.StartAndConfigure(harness.FastMonitor, 5)
@@ -201,6 +204,7 @@ func TestE2EColdStartAlone(t *testing.T) {
 // Two of three regions die together, each with its backend, vantage and voter. The survivor removes both from its
 // answers.
 func TestE2ETwoRegionsDie(t *testing.T) {
+	tier.Gate(t)
 	t.Parallel()
 	var took []time.Duration
 	for run := range harness.E2ERuns() {

@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // A token created on one node is valid on all nodes at once, within its role. It is invalid on all of them when the
 // revoke command returns.
 func TestE2ETokens(t *testing.T) {
+	tier.Gate(t)
 	t.Parallel()
 	c := harness.NewCluster(t)
 	c.StartAndConfigure(harness.FastMonitor, 5)

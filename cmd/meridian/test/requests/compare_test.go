@@ -79,6 +79,7 @@ func allowedHarm() float64 {
 }
 
 func TestMaxFailureRateDoesNoHarm(t *testing.T) {
+	tier.Gate(t)
 	compare(t, maxFailureRate, confirm, func(t *testing.T, k kind, with, without float64) {
 		if !k.tooSmall && with > without+allowedHarm() {
 			t.Errorf("maxFailureRate fails %.1f percentage points more", with-without)
@@ -87,6 +88,7 @@ func TestMaxFailureRateDoesNoHarm(t *testing.T) {
 }
 
 func TestConfirmDoesNoHarm(t *testing.T) {
+	tier.Gate(t)
 	compare(t, confirm, maxFailureRate, func(t *testing.T, k kind, with, without float64) {
 		if !k.tooSmall && with > without+k.confirmCost+allowedHarm() {
 			t.Errorf("confirm fails %.1f percentage points more", with-without)

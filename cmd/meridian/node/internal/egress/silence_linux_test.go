@@ -36,7 +36,7 @@ func dropEverything(t *testing.T, conn net.Conn) {
 }
 
 func TestVanishedReceiverIsNoticed(t *testing.T) {
-	tier.NotQuick(t)
+	tier.Gate(t)
 
 	for name, body := range map[string]string{"while it works": "{}", "during the request": strings.Repeat("x", 32<<20)} {
 		t.Run(name, func(t *testing.T) {

@@ -15,7 +15,6 @@ import (
 // enterSample makes a copy of testdata/module the working directory, and returns a file for results.
 func enterSample(t *testing.T) string {
 	t.Helper()
-	tier.NotQuick(t)
 
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("testdata/module")); err != nil {
@@ -57,6 +56,7 @@ func repeatedTests(out string) []string {
 }
 
 func TestOnlyTimeoutsAreRepeated(t *testing.T) {
+	tier.Gate(t)
 	enterSample(t)
 	out, err := testrun("-nodes", "./nodes")
 	if !errors.Is(err, errFailed) {
@@ -77,6 +77,7 @@ func TestOnlyTimeoutsAreRepeated(t *testing.T) {
 }
 
 func TestFlakyTestPassesTheRun(t *testing.T) {
+	tier.Gate(t)
 	enterSample(t)
 	out, err := testrun("-nodes", "./nodes", "--", "-run", "TestBusyPort")
 	if err != nil {
@@ -86,6 +87,7 @@ func TestFlakyTestPassesTheRun(t *testing.T) {
 }
 
 func TestUnitsAreNeverRepeated(t *testing.T) {
+	tier.Gate(t)
 	enterSample(t)
 	out, err := testrun("-units", "./nodes", "--", "-run", "TestBusyPort")
 	if !errors.Is(err, errFailed) || len(repeatedTests(out)) > 0 {
@@ -103,6 +105,7 @@ func TestRepetitionKeepsTheSubtests(t *testing.T) {
 }
 
 func TestFailuresOutsideTestsAreReported(t *testing.T) {
+	tier.Gate(t)
 	enterSample(t)
 	if err := os.WriteFile("tiers/broken.go", []byte("package tiers\n\nvar _ = missing\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -120,6 +123,7 @@ func TestFailuresOutsideTestsAreReported(t *testing.T) {
 }
 
 func TestRunWithoutTestsFails(t *testing.T) {
+	tier.Gate(t)
 	enterSample(t)
 	for _, args := range [][]string{{}, {"-units", "./tiers", "--", "-run", "TestRenamed"}, {"-units", "./missing"}} {
 		if out, err := testrun(args...); err == nil {
@@ -129,6 +133,7 @@ func TestRunWithoutTestsFails(t *testing.T) {
 }
 
 func TestReportListsWhatNeverRan(t *testing.T) {
+	tier.Gate(t)
 	results := enterSample(t)
 	t.Setenv("MERIDIAN_RESULTS", results)
 
@@ -153,6 +158,7 @@ func TestReportListsWhatNeverRan(t *testing.T) {
 }
 
 func TestCheckNeedsTheLongFormOfEveryTest(t *testing.T) {
+	tier.Gate(t)
 	results := enterSample(t)
 	t.Setenv("MERIDIAN_RESULTS", results)
 	if err := errors.Join(os.RemoveAll("nodes"), os.RemoveAll("panics"), os.RemoveAll("leaks")); err != nil {
