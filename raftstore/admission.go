@@ -23,7 +23,7 @@ func (s *Store) admit(c change.Change) (done func(), refusal *apierr.Error) {
 	return s.cfg.Admit(c)
 }
 
-// refused returns the outcome of an entry that was not admitted. Relays and older nodes pass it on like any rejection,
+// refused returns the outcome of an entry that was not admitted. Relays pass it on like any rejection,
 // whereas they would retry after an error.
 func (s *Store) refused(e change.Entry, refusal *apierr.Error) policy.Outcome {
 	return policy.Outcome{Request: e.Request(), Index: s.State().Index, Refused: refusal}

@@ -17,8 +17,7 @@ const callClock = "raft.clock"
 // These files in Raft's directory each hold a [ClockCheckpoint].
 const (
 	clockFile = "clock"
-	// In wallFile, Clock is how far the wall clock was ahead of the State clock. Earlier releases refuse anything more in
-	// clockFile.
+	// In wallFile, Clock is how far the wall clock was ahead of the State clock.
 	wallFile = "clock-offset"
 )
 
@@ -68,8 +67,7 @@ func (s *Store) queryClocks(ctx context.Context, servers []Server) []ClockReport
 	return reports
 }
 
-// queryClock requests one member's clock estimate. It returns the zero value if the call fails, as it does with older
-// versions.
+// queryClock requests one member's clock estimate. It returns the zero value if the call fails.
 func (s *Store) queryClock(ctx context.Context, addr string) ClockReport {
 	var t ClockReport
 	answer, err := s.cfg.Calls.Call(ctx, addr, callClock, nil)

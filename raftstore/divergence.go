@@ -27,7 +27,7 @@ var ErrDiverged = errors.New("this node has applied changes that the cluster doe
 var errRewound = errors.New("the leader has replaced committed entries, none of which was a change")
 
 const (
-	// callLog asks a leader about its log. Earlier releases do not know it.
+	// callLog asks a leader about its log.
 	callLog = "raft.log"
 
 	compareRetry = time.Second
@@ -157,7 +157,7 @@ func (s *Store) compareWith(ctx context.Context, inst *instance, leader leadersh
 	return false
 }
 
-// askLeader makes callLog. Of an earlier release it can learn only where the log ends, and only while it follows it.
+// askLeader makes callLog.
 func (s *Store) askLeader(ctx context.Context, inst *instance, leader leadership, index uint64) (report logReport, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout)
 	defer cancel()
@@ -167,22 +167,8 @@ func (s *Store) askLeader(ctx context.Context, inst *instance, leader leadership
 	answer, err := s.cfg.Calls.Call(ctx, addr, callLog, query)
 	if err == nil {
 		err = json.Unmarshal(answer, &report)
-		return report, err
 	}
-	if apierr.KindOf(err) != apierr.NotFound {
-		return report, err
-	}
-
-	var p progress
-	if answer, err = s.cfg.Calls.Call(ctx, addr, callStatus, nil); err == nil {
-		err = json.Unmarshal(answer, &p)
-	}
-
-	leads := p.Leader == string(leader.id) && p.Contact == 0
-	if err == nil && (!leads || inst.currentLeadership() != leader) {
-		err = raft.ErrNotLeader
-	}
-	return logReport{Last: p.Last}, err
+	return report, err
 }
 
 // handleLog serves callLog. It fails unless this node's log must have all that the caller has applied.

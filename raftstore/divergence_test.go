@@ -101,18 +101,11 @@ func (nd *testNode) awaitDivergence() {
 	nd.done <- nil
 }
 
-// withoutCallLog makes the nodes answer as an earlier release does.
-func withoutCallLog(nodes ...*testNode) {
-	for _, nd := range nodes {
-		nd.port.Handle(callLog, nil)
-	}
-}
-
 func TestNodeAheadOfRestoredMajority(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		lost, kept history
-		oldLeader  bool
+		silent     bool // the leader does not answer callLog, so only the cut of the log shows it
 	}{
 		"shorter log":                 {history{100, 10}, history{200, 1}, false},
 		"longer log":                  {history{100, 2}, history{200, 10}, false},
@@ -120,15 +113,16 @@ func TestNodeAheadOfRestoredMajority(t *testing.T) {
 		"same term and a longer log":  {history{100, 2}, history{100, 10}, false},
 		"earlier term":                {history{200, 10}, history{100, 1}, false},
 		"earlier term, longer log":    {history{200, 2}, history{100, 10}, false},
-		"old leader, longer log":      {history{100, 2}, history{200, 10}, true},
-		"old leader, same term":       {history{100, 10}, history{100, 1}, true},
+		"silent leader, longer log":   {history{100, 2}, history{200, 10}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := newFork(t, tc.lost, tc.kept)
 			ahead := c.nodes[0]
-			if tc.oldLeader {
-				withoutCallLog(c.nodes[1:]...)
+			if tc.silent {
+				for _, nd := range c.nodes[1:] {
+					nd.port.Handle(callLog, nil)
+				}
 			}
 
 			ahead.start()
@@ -181,37 +175,32 @@ func TestRestoredNodesFollowTheNewest(t *testing.T) {
 
 func TestLaggingNodeHasNotDiverged(t *testing.T) {
 	t.Parallel()
-	for _, oldLeader := range []bool{false, true} {
-		c := newCluster(t, 3, func(_ int, c *Config) { c.TrailingLogs = 1 })
-		nd := c.followers()[0]
-		for _, compact := range []bool{false, true} {
-			stopped := nd.store.running.Load()
-			halt(nd)
-			others := c.without(nd)
-			for i := range 3 {
-				c.leader(others...).write(fmt.Sprintf("m%v%d", compact, i))
-			}
-
-			for _, other := range others {
-				if compact {
-					_ = other.store.running.Load().raft.Snapshot().Error() // a follower may have nothing new
-				}
-				if oldLeader {
-					withoutCallLog(other)
-				}
-			}
-
-			applied := stopped.fsm.last.Load()
-			c.leader(others...).store.TransferLeadership()
-			nd.start()
-
-			eventually(t, "the leader to agree", func() bool {
-				inst := nd.store.running.Load()
-				return inst != nil && inst.currentLeadership().id != "" &&
-					nd.store.compareWith(t.Context(), inst, inst.currentLeadership(), applied)
-			})
-			c.awaitConvergence()
+	c := newCluster(t, 3, func(_ int, c *Config) { c.TrailingLogs = 1 })
+	nd := c.followers()[0]
+	for _, compact := range []bool{false, true} {
+		stopped := nd.store.running.Load()
+		halt(nd)
+		others := c.without(nd)
+		for i := range 3 {
+			c.leader(others...).write(fmt.Sprintf("m%v%d", compact, i))
 		}
+
+		for _, other := range others {
+			if compact {
+				_ = other.store.running.Load().raft.Snapshot().Error() // a follower may have nothing new
+			}
+		}
+
+		applied := stopped.fsm.last.Load()
+		c.leader(others...).store.TransferLeadership()
+		nd.start()
+
+		eventually(t, "the leader to agree", func() bool {
+			inst := nd.store.running.Load()
+			return inst != nil && inst.currentLeadership().id != "" &&
+				nd.store.compareWith(t.Context(), inst, inst.currentLeadership(), applied)
+		})
+		c.awaitConvergence()
 	}
 }
 

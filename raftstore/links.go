@@ -30,11 +30,11 @@ type linkReport struct {
 	Late         map[string]int `json:"late"`                   // by voter: how many of the last linkWindow calls were late
 	SteppedAside *time.Duration `json:"steppedAside,omitempty"` // how long ago it last handed over by itself
 
-	// By voter. Earlier releases send neither.
+	// By voter.
 	Outgoing map[string]linkState `json:"outgoing,omitempty"` // by its own calls
 	Links    map[string]linkState `json:"links,omitempty"`    // by the calls of both ends
 
-	Disk *diskSpeed `json:"disk,omitempty"` // nil if it is not measured, as in earlier releases
+	Disk *diskSpeed `json:"disk,omitempty"` // nil if it is not measured
 }
 
 // link holds the recent calls to one voter.
@@ -237,7 +237,7 @@ func (s *Store) measureLink(ctx context.Context, v Server) {
 	case err == nil && json.Unmarshal(answer, &report) == nil:
 		s.links.record(v.ID, took, false, &report)
 		s.links.learnStepAside(report.SteppedAside)
-	case apierr.KindOf(err) == apierr.NotFound: // an earlier release, whose refusal crossed the link all the same
+	case apierr.KindOf(err) == apierr.NotFound: // its store is not running, but the refusal crossed the link all the same
 		s.links.record(v.ID, took, false, nil)
 	default:
 		s.links.record(v.ID, took, true, nil)

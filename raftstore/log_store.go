@@ -52,8 +52,8 @@ func openDisk(dir string) (disk, error) {
 }
 
 // logFile is raft.db with a checksum on each log entry, because bbolt's pages have none. The checksum is put in
-// Extensions when the entry is first stored, and is replicated with it; older versions keep it and pass it on. An entry
-// without one was stored by such a version, and is accepted as it is, unless its neighbours have one.
+// Extensions when the entry is first stored, and is replicated with it. An entry without one was stored by an early
+// release, and is accepted as it is, unless its neighbours have one.
 type logFile struct{ *raftboltdb.BoltStore }
 
 // corruptEntryError reports a log entry that is damaged or missing.
@@ -85,7 +85,7 @@ func (f logFile) GetLog(index uint64, l *raft.Log) error {
 }
 
 // lostChecksum reports whether damage has hidden an entry's checksum: it has none, although the previous entry of its
-// term and the next entry do. Older versions store whole runs of entries without one.
+// term and the next entry do. Early releases stored whole runs of entries without one.
 func (f logFile) lostChecksum(l *raft.Log) bool {
 	if hasChecksum(l) {
 		return false

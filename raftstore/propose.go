@@ -333,7 +333,7 @@ func (s *Store) sendEntry(ctx context.Context, addr, call string, e change.Entry
 		return o, apierr.Errorf(apierr.NotLeader, "%v", err)
 	case apierr.KindOf(err) == apierr.Unavailable:
 		return o, &unknownOutcomeError{err}
-	case apierr.KindOf(err) == apierr.NotFound: // the other node's store is not running, or is too old for the call
+	case apierr.KindOf(err) == apierr.NotFound: // the other node's store is not running
 		return o, apierr.Errorf(apierr.NotLeader, "%v", err)
 	}
 

@@ -35,7 +35,7 @@ type successor struct {
 	Server
 	late     int // late calls on the worst link that it needs for a majority
 	progress progress
-	links    map[string]linkState // by voter; nil for an earlier release
+	links    map[string]linkState // by voter
 	disk     *diskSpeed           // nil if it is not measured
 }
 
@@ -290,8 +290,8 @@ func (s *Store) requestStepDown(ctx context.Context, st Status, to string) error
 	go s.cancelOnLeaderChange(ctx, inst, st.LeaderAddr, cancel)
 
 	_, err = s.cfg.Calls.Call(ctx, st.LeaderAddr, callStepDown, body)
-	if apierr.KindOf(err) == apierr.NotFound {
-		return apierr.Errorf(apierr.Conflict, "the leader, %s, runs an older version that cannot step down on request; restart it, which also moves the lead", s.label(st.Leader))
+	if apierr.KindOf(err) == apierr.NotFound { // its store is not running
+		return apierr.Errorf(apierr.NotLeader, "%v", err)
 	}
 	return err
 }

@@ -49,8 +49,7 @@ func (p *Port) noteRemovedCaller(id, addr string) {
 	p.removedCallers[id] = RemovedCaller{ID: id, From: from.Addr().Unmap(), At: time.Now()}
 }
 
-// NotMemberError returns the error sent to a removed member. Older nodes match its text and that of leftBehindError, so
-// neither may change.
+// NotMemberError returns the error sent to a removed member.
 func NotMemberError(id string) *apierr.Error {
 	return apierr.Errorf(apierr.Conflict, "%s is not a member any more", id).WithCode(message.NotMember)
 }
