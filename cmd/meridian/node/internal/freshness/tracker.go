@@ -1,7 +1,6 @@
 package freshness
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -10,11 +9,10 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 const (
-	// Call is the call in which a leader and a follower exchange their Progress. Earlier releases do not know it.
+	// Call is the call in which a leader and a follower exchange their Progress.
 	Call = "committed"
 	// Interval is how often Poll should be called.
 	Interval = time.Second
@@ -90,22 +88,10 @@ func (t *Tracker) Poll(ctx context.Context) {
 	t.poller.Poll(ctx, peers, tolerance, func(ctx context.Context, m policy.Member) {
 		var reply Progress
 		asked := time.Now()
-		err := t.Peers.Call(ctx, m.Cluster, Call, own, &reply)
-		if err != nil && apierr.KindOf(err) == apierr.NotFound && m.ID == leader {
-			reply, err = t.askEarlierRelease(ctx, m)
-		}
-		if err == nil {
+		if t.Peers.Call(ctx, m.Cluster, Call, own, &reply) == nil {
 			t.record(reply, asked)
 		}
 	})
-}
-
-// askEarlierRelease returns the progress of a leader that does not know Call.
-func (t *Tracker) askEarlierRelease(ctx context.Context, leader policy.Member) (Progress, error) {
-	var status rpc.StatusReply
-	err := t.Peers.Call(ctx, leader.Cluster, "status", rpc.StatusRequest{}, &status)
-	epoch := cmp.Or(status.Published.Epoch, t.Applied().Epoch)
-	return Progress{policy.Position{Epoch: epoch, Index: status.Applied}}, err
 }
 
 // Exchange serves Call.

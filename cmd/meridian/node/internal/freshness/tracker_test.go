@@ -11,25 +11,20 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // situation is what node m1 finds around it.
 type situation struct {
 	leader                     string
 	committed, applied, served uint64
-	stopped, oldLeader         bool
+	stopped                    bool
 	noCallsOut, noCallsIn      bool
 }
 
-func (s *situation) call(_ context.Context, _, name string, _, out any) error {
+func (s *situation) call(_ context.Context, _, _ string, _, out any) error {
 	switch {
 	case s.noCallsOut:
 		return errors.New("blocked")
-	case name == "status":
-		out.(*rpc.StatusReply).Applied = s.committed
-	case s.oldLeader:
-		return apierr.Errorf(apierr.NotFound, "no such call")
 	case s.leader == "m2":
 		out.(*Progress).Committed.Index = s.committed
 	}
@@ -42,7 +37,7 @@ func (s *situation) run(ctx context.Context, tracker *Tracker) {
 		time.Sleep(Interval)
 		tracker.Poll(ctx)
 		synctest.Wait()
-		if !s.noCallsIn && !s.oldLeader {
+		if !s.noCallsIn {
 			tracker.Exchange("m2", Progress{policy.Position{Index: s.committed}})
 		}
 	}
@@ -57,8 +52,6 @@ func TestTracker(t *testing.T) {
 		"a leader":                {func(s *situation) { s.leader = "m1" }, ""},
 		"only the leader calls":   {func(s *situation) { s.noCallsOut = true }, ""},
 		"only the follower calls": {func(s *situation) { s.noCallsIn = true }, ""},
-		"an earlier release":      {func(s *situation) { s.oldLeader = true }, ""},
-		"behind that release":     {func(s *situation) { s.oldLeader, s.committed = true, 6 }, "still receiving"},
 		"entries are late":        {func(s *situation) { s.committed++ }, "still receiving"},
 		"only heartbeats arrive":  {func(s *situation) { s.noCallsOut, s.noCallsIn = true, true }, "does not confirm"},
 		"not published":           {func(s *situation) { s.leader, s.applied = "m1", 6 }, "into answers"},

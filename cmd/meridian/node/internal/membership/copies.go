@@ -35,7 +35,7 @@ type holder struct {
 	Instance string          `json:"instance"` // of that process
 }
 
-// process identifies one run of a member. A status reply decodes as one without an instance.
+// process identifies one run of a member.
 type process struct {
 	ID       string `json:"id"`
 	Instance string `json:"instance"` // random at each start
@@ -51,9 +51,6 @@ func ServeInstance(port *peer.Port, instance string) {
 // processAt asks which process runs at a cluster address. Unlike a status, the reply is quick even on a busy node.
 func (m *Manager) processAt(ctx context.Context, addr string) (p process, err error) {
 	err = m.Peers.Call(ctx, addr, "instance", struct{}{}, &p)
-	if apierr.KindOf(err) == apierr.NotFound { // an earlier release
-		err = m.Peers.Call(ctx, addr, "status", struct{}{}, &p)
-	}
 	return p, err
 }
 

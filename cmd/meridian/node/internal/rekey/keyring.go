@@ -20,8 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// CallKey asks a node for the cluster key that unseals the authority's key in the request. Earlier releases send an
-// empty request, which stands for the current key.
+// CallKey asks a node for the cluster key that unseals the authority's key in the request.
 const CallKey = "key"
 
 const fetchTimeout = 5 * time.Second
@@ -79,9 +78,6 @@ func (k *Keyring) HandleKey(ctx context.Context, from string, authorityKey []byt
 		}
 	}
 
-	if len(authorityKey) == 0 {
-		authorityKey = s.Cluster.CAKey
-	}
 	if key := k.Dir.KeyFor(authorityKey); key != nil {
 		return key, nil
 	}

@@ -43,7 +43,7 @@ func askForKey(t *testing.T, k *Keyring, caller *peer.Identity) (key []byte, err
 	nodetest.RunInBackground(t, port)
 
 	nodetest.Eventually(t, "the port connects", func() bool {
-		key, err = port.Call(t.Context(), listener.Addr().String(), CallKey, nil)
+		key, err = port.Call(t.Context(), listener.Addr().String(), CallKey, k.State().Cluster.CAKey)
 		return !peer.IsUnsent(err)
 	})
 	return key, err

@@ -16,7 +16,7 @@ import (
 // a report with only some opinions: those that have changed, and a few more in turn, for their latencies. The node
 // merges them into its copy, and accepts the result only if it has that digest. Otherwise it gets the whole report.
 const (
-	// CallUpdate is the call that carries an update. Earlier releases do not know it.
+	// CallUpdate is the call that carries an update.
 	CallUpdate = "report-update"
 
 	latencyRefresh = 10 * time.Second // in which updates carry every opinion once
@@ -81,7 +81,6 @@ type remoteCopy struct {
 	confirmed   []policy.Opinion // of the newest report that the node accepted; never modified
 	seq         uint64           // of that report
 	unsure      map[int]uint64   // opinions that changed in updates without a reply: by index, the last such update's Seq
-	wholeUntil  time.Time        // the node runs an earlier release, and gets no updates until then
 	next        int              // index of the next opinion whose latency is due
 	refreshedAt time.Time        // when next last advanced
 }
@@ -106,20 +105,13 @@ func (c *remoteCopy) forget() {
 	c.confirmed = nil
 }
 
-// suspendUpdates makes update return nil until the given time.
-func (c *remoteCopy) suspendUpdates(until time.Time) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.wholeUntil = until
-}
-
 // update returns the update that brings the copy up to r, or nil if the whole report should be sent instead.
 func (c *remoteCopy) update(r *outgoingReport, now time.Time) []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	all := r.report.Opinions
-	if c.confirmed == nil || now.Before(c.wholeUntil) || !slices.EqualFunc(c.confirmed, all, func(a, b policy.Opinion) bool { return a.Key == b.Key }) {
+	if c.confirmed == nil || !slices.EqualFunc(c.confirmed, all, func(a, b policy.Opinion) bool { return a.Key == b.Key }) {
 		c.refreshedAt = now
 		return nil
 	}

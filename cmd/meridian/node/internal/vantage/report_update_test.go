@@ -22,7 +22,7 @@ type reportLink struct {
 	mu       sync.Mutex
 	report   policy.Report
 	node     *Vantage
-	old      bool // the node knows no updates
+	stale    bool // the node refuses every update
 	loseNext bool // the next reply is lost
 	bytes    int
 	wholes   int // whole reports sent
@@ -94,8 +94,8 @@ func (l *reportLink) receive(ctx context.Context, call string, body []byte) (err
 	case call != CallUpdate:
 		l.wholes++
 		_, err = l.node.HandleReport(ctx, "m1", body)
-	case l.old:
-		err = apierr.Errorf(apierr.NotFound, "no such call")
+	case l.stale:
+		err = errNeedReport
 	default:
 		_, err = l.node.HandleUpdate(ctx, "m1", body)
 	}
@@ -185,7 +185,7 @@ func TestSmallUpdatesOverlap(t *testing.T) {
 		}
 		l.mu.Unlock()
 
-		l.run(time.Second, func() { l.old = true })
+		l.run(time.Second, func() { l.stale = true })
 		l.run(time.Second, func() {})
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -218,16 +218,4 @@ func TestWrongCopyIsNotRefreshed(t *testing.T) {
 	if _, err := applyUpdate(r, update); apierr.KindOf(err) != apierr.Stale {
 		t.Errorf("a wrong copy: %v", err)
 	}
-}
-
-func TestEarlierReleaseGetsWholeReports(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := newReportLink(t)
-		l.run(time.Second, func() { l.old = true })
-		l.check("an earlier release", 5)
-
-		l.run(upgradeCheck, func() { l.old = false })
-		l.run(time.Second, func() {})
-		l.check("after its upgrade", 0)
-	})
 }

@@ -84,9 +84,6 @@ func (to *recipient) admits(calls int) bool {
 	return calls == 1 || (to.overlaps && calls <= maxOverlap)
 }
 
-// upgradeCheck is how often a node that takes no updates is tried again.
-const upgradeCheck = 10 * time.Second
-
 // Run sends reports until ctx is done.
 func (r *Reporter) Run(ctx context.Context) error {
 	defer r.running.Wait()
@@ -184,8 +181,6 @@ func (r *Reporter) deliver(ctx context.Context, addr string, remote *remoteCopy,
 		case err == nil:
 			remote.confirm(latest)
 			return len(update) <= smallUpdate
-		case apierr.KindOf(err) == apierr.NotFound:
-			remote.suspendUpdates(time.Now().Add(upgradeCheck))
 		case apierr.KindOf(err) != apierr.Stale:
 			return false
 		}
