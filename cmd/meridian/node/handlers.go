@@ -40,7 +40,6 @@ func (n *Node) registerPeerHandlers() {
 	n.port.Handle(edge.Call, rpc.JSONHandler(n.checkIns.Serve))
 	n.port.Handle(vantage.CallVotes, rpc.JSONHandler(n.votes.Serve))
 	n.port.Handle(island.Call, rpc.JSONHandler(n.island.Exchange))
-	n.port.Handle(incidents.Call, rpc.JSONHandler(n.incidents.Local))
 	n.port.Handle(incidents.CallSegments, rpc.JSONHandler(n.incidents.Segments))
 	n.port.Handle(incidents.CallStates, rpc.JSONHandler(n.incidents.States))
 	n.port.Handle(requests.Call, rpc.JSONHandler(n.requests.Local))

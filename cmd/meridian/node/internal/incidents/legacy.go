@@ -13,10 +13,6 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// Call is the call in which a node of release 0.5.0 asks for a peer's incidents. Such a node also answers it, with the
-// incidents that it has recorded.
-const Call = "incidents"
-
 // A record is an incident as release 0.5.0 stored it.
 type record struct {
 	ID                   string
@@ -38,8 +34,7 @@ type record struct {
 	}
 }
 
-// loadRecords adds to the archive the incidents that release 0.5.0 stored. Their files stay until they expire, so that
-// a downgrade still finds them.
+// loadRecords adds to the archive the incidents that release 0.5.0 stored. Their files stay until they expire.
 func (r *Recorder) loadRecords() {
 	dir := filepath.Join(r.Dir, "incidents")
 	files, _ := os.ReadDir(dir) // most nodes have no such directory
@@ -130,40 +125,4 @@ func withoutRepeats(effects []*period) (kept []*period) {
 		}
 	}
 	return kept
-}
-
-// addRendered merges others, the incidents of peers that run release 0.5.0, into list, and returns the result newest
-// first. Such peers send only finished sentences, so their history cannot be merged by time until they are upgraded.
-//
-// A peer's incident is ignored if the story has an up-to-date node for all of its time. Otherwise it is added if the
-// list has nothing like it, and replaces its counterpart if it is graver, or as grave and longer.
-func (st *story) addRendered(list, others []api.Incident) []api.Incident {
-	spanOf := func(v api.Incident) span { return span{nanos(v.Began), cmp.Or(nanos(v.Ended), forever)} }
-	slices.SortStableFunc(others, func(a, b api.Incident) int {
-		return cmp.Or(cmp.Compare(spanOf(b).length(), spanOf(a).length()), cmp.Compare(a.Node, b.Node))
-	})
-
-	for _, v := range others {
-		i := slices.IndexFunc(list, func(known api.Incident) bool { return v.Id == known.Id })
-		if i < 0 {
-			i = slices.IndexFunc(list, func(known api.Incident) bool {
-				related := overlap(v.Targets, known.Targets) ||
-					(gravity(assess.State(v.State)) > 0 && overlap(v.Services, known.Services))
-				return spanOf(v).overlaps(spanOf(known)) && related
-			})
-		}
-
-		switch {
-		case len(st.current.gapsIn(spanOf(v))) == 0:
-		case i < 0:
-			list = append(list, v)
-		case gravity(assess.State(v.State)) > gravity(assess.State(list[i].State)):
-			list[i] = v
-		case v.State == list[i].State && !v.Partial && spanOf(v).length() > spanOf(list[i]).length()+skew:
-			list[i] = v
-		}
-	}
-
-	slices.SortStableFunc(list, func(a, b api.Incident) int { return b.Began.Compare(a.Began) })
-	return list
 }

@@ -13,8 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// These are the calls in which nodes copy each other's history. Release 0.5.0 knows neither. The protocol calls a
-// segment a page.
+// These are the calls in which nodes copy each other's history. The protocol calls a segment a page.
 const (
 	CallSegments = "history-pages"
 	CallStates   = "history-states"

@@ -14,27 +14,16 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// A Query selects incidents. A field with its zero value selects all incidents, except that Limit must be set.
-type Query struct {
+// A query selects incidents. A field with its zero value selects all incidents, except that Limit must be set.
+type query struct {
 	api.ListIncidentsParams
-	ID        string   `json:"id,omitempty"`
-	Endpoints []string `json:"endpoints,omitempty"` // one of these, or its pool, must have failed
-	Brief     bool     `json:"brief,omitempty"`     // leave out the list of effects
+	ID    string
+	Brief bool // leave out the list of effects
 }
 
 // matches reports whether the query selects an incident. It ignores the query's ID and Limit.
-func (q *Query) matches(in *incident) bool {
-	failed := func(p *period) bool {
-		return slices.ContainsFunc(q.Endpoints, func(id string) bool {
-			i, _ := slices.BinarySearch(p.Targets, id) // an endpoint's addresses sort right after the endpoint
-			return (i < len(p.Targets) && withoutAddress(p.Targets[i]) == id) || has(p.Targets, poolOf(id))
-		})
-	}
-
-	switch {
-	case clockTime(in.To).Before(q.Since), !q.Until.IsZero() && clockTime(in.From).After(q.Until):
-		return false
-	case len(q.Endpoints) > 0 && !slices.ContainsFunc(in.failures, failed):
+func (q *query) matches(in *incident) bool {
+	if clockTime(in.To).Before(q.Since) || (!q.Until.IsZero() && clockTime(in.From).After(q.Until)) {
 		return false
 	}
 
@@ -46,7 +35,7 @@ func (q *Query) matches(in *incident) bool {
 
 // concerns reports whether a period may have affected the query's service and country. An effect counts for every
 // country if clients had errors, or if its moves are unknown or may be incomplete.
-func (q *Query) concerns(p *period) bool {
+func (q *query) concerns(p *period) bool {
 	switch {
 	case len(p.Services) == 0, q.Service != "" && !has(p.Services, q.Service):
 		return false
@@ -60,7 +49,7 @@ func (q *Query) concerns(p *period) bool {
 
 // narrow reduces an account to what concerns the query's service and country. It copies the periods, which belong to
 // the story.
-func (q *Query) narrow(a *account, s *policy.State) {
+func (q *query) narrow(a *account, s *policy.State) {
 	narrowed := func(periods []*period) (list []*period) {
 		for _, p := range periods {
 			part := *p
@@ -180,9 +169,8 @@ func (r *Recorder) account(st *story, in *incident) *account {
 	return a
 }
 
-// Local returns the matching incidents in this node's archive, newest first, without asking any peer. It also serves
-// Call.
-func (r *Recorder) Local(_ string, q Query) []api.Incident {
+// matching returns the matching incidents in this node's archive, newest first.
+func (r *Recorder) matching(q query) []api.Incident {
 	s := r.State()
 	st := r.archive.story()
 	candidates := st.incidents
@@ -227,7 +215,7 @@ func (a *account) addDetails(v *api.Incident, s *policy.State) {
 
 // List returns the matching incidents, newest first, without their details.
 func (r *Recorder) List(ctx context.Context, params api.ListIncidentsParams) api.IncidentList {
-	q := Query{ListIncidentsParams: params, Brief: true}
+	q := query{ListIncidentsParams: params, Brief: true}
 	// Ask for one more, to learn whether there are more.
 	q.Limit++
 
@@ -263,7 +251,7 @@ func (r *Recorder) completeFrom(from, until time.Time) time.Time {
 // Find returns a list with the incident that has an ID and its details, or an empty list if no node knows it. The
 // incident's reports have only their IDs.
 func (r *Recorder) Find(ctx context.Context, id string) api.IncidentList {
-	list := r.search(ctx, Query{ID: id, ListIncidentsParams: api.ListIncidentsParams{Limit: 1}})
+	list := r.search(ctx, query{ID: id, ListIncidentsParams: api.ListIncidentsParams{Limit: 1}})
 
 	st := r.archive.story()
 	if found := st.withID(id); len(found) > 0 && len(list.Items) > 0 {
@@ -274,26 +262,15 @@ func (r *Recorder) Find(ctx context.Context, id string) api.IncidentList {
 	return list
 }
 
-// search copies the latest segments from all peers, and then answers a query. A peer that gives no segments may run
-// release 0.5.0, so search asks it for its finished incidents instead. It waits at most two seconds for the peers, and
-// lists as missing those that answer neither call.
-func (r *Recorder) search(ctx context.Context, q Query) (list api.IncidentList) {
-	deadline := time.Now().Add(rpc.ConfirmTimeout)
-	failed := r.copySegments(ctx, rpc.ConfirmTimeout)
-
-	var rendered []api.Incident
-	for _, reply := range rpc.Broadcast[[]api.Incident](ctx, r.Peers, failed, time.Until(deadline), Call, q, nil) {
-		rendered = append(rendered, reply.Value...)
-		if reply.Err != nil {
-			list.Missing = append(list.Missing, reply.Node)
-		}
+// search copies the latest segments from all peers, and then answers a query. It waits at most two seconds for the
+// peers, and lists as missing those that give no segments.
+func (r *Recorder) search(ctx context.Context, q query) (list api.IncidentList) {
+	for _, m := range r.copySegments(ctx, rpc.ConfirmTimeout) {
+		list.Missing = append(list.Missing, m.Node)
 	}
 	slices.Sort(list.Missing)
 
 	r.Yield(ctx)
-	list.Items = r.archive.story().addRendered(r.Local("", q), rendered)
-	if q.ID != "" && len(list.Items) == 0 {
-		list.Items = rendered
-	}
+	list.Items = r.matching(q)
 	return list
 }

@@ -178,8 +178,8 @@ func (w *wave) departuresIn(st *story, d *policy.Departures) (list []policy.Depa
 	return list
 }
 
-// addDepartures adds removals for the nodes that recorded no periods of the wave, from their departures. Nodes of
-// release 0.5.0 record no periods, and those of edges are not copied.
+// addDepartures adds removals for the nodes that recorded no periods of the wave, from their departures. The periods
+// of edges are not copied.
 func (w *wave) addDepartures(departures []policy.Departure) {
 	recorded := maps.Clone(w.seenBy)
 	for _, dep := range departures {

@@ -170,11 +170,8 @@ func (w *world) call(ctx context.Context, addr, name string, in, out any) error 
 		return errors.New("unreachable")
 	}
 
-	handle := rpc.JSONHandler(peer.Local)
-	switch name {
-	case CallSegments:
-		handle = rpc.JSONHandler(peer.Segments)
-	case CallStates:
+	handle := rpc.JSONHandler(peer.Segments)
+	if name == CallStates {
 		handle = rpc.JSONHandler(peer.States)
 	}
 
