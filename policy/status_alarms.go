@@ -1,11 +1,8 @@
 package policy
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-
-	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Severity says how urgent an alarm or a finding is.
@@ -17,9 +14,6 @@ const (
 	SeverityWarning  Severity = "warning"  // needs attention, but not at once
 	SeverityCritical Severity = "critical" // already affects clients, verdicts or changes
 )
-
-// otherAlarm is the code of the alarms that were raised without one.
-const otherAlarm = "other"
 
 // Alarm is one problem of a node or cluster.
 type Alarm struct {
@@ -37,7 +31,7 @@ type Alarm struct {
 type Alarms struct {
 	Warnings []string `json:"warnings,omitempty"` // all messages but the notes, the critical ones first
 	Critical []string `json:"critical,omitempty"` // those that already affect answers, verdicts or changes
-	Coded    []Alarm  `json:"alarms,omitempty"`   // empty from older versions, so read it with [Alarms.All]
+	Coded    []Alarm  `json:"alarms,omitempty"`   // all of them, and the notes
 }
 
 // Amiss gives an embedded [Alarms] the field name under which it was released. Use Alarms everywhere else.
@@ -68,21 +62,4 @@ func (a *Alarms) RaiseWarning(code, format string, args ...any) {
 // RaiseNote adds a risk that affects nothing yet.
 func (a *Alarms) RaiseNote(code, format string, args ...any) {
 	a.Raise(Alarm{Code: code, Severity: SeverityNote, Text: fmt.Sprintf(format, args...)})
-}
-
-// All returns the alarms and notes, also if they come from an older version, which sends only texts.
-func (a *Alarms) All() []Alarm {
-	if len(a.Coded) > 0 {
-		return a.Coded
-	}
-
-	var list []Alarm
-	for _, text := range a.Warnings {
-		alarm := Alarm{Code: cmp.Or(message.LegacyCode(text), otherAlarm), Severity: SeverityWarning, Text: text}
-		if slices.Contains(a.Critical, text) {
-			alarm.Severity = SeverityCritical
-		}
-		list = append(list, alarm)
-	}
-	return list
 }

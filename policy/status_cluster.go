@@ -66,7 +66,7 @@ type MemberStatus struct {
 
 // MissesChanges reports whether the member says that it does not keep up with the cluster's log.
 func (m *MemberStatus) MissesChanges() bool {
-	return slices.ContainsFunc(m.All(), func(a Alarm) bool { return a.Code == "not-following" || a.Code == "node-behind" })
+	return slices.ContainsFunc(m.Coded, func(a Alarm) bool { return a.Code == "not-following" || a.Code == "node-behind" })
 }
 
 // ClockDifference is how far a member's wall clock is ahead of the responding node's.

@@ -160,7 +160,7 @@ func TestOtherRegionsReplaceDeadReferences(t *testing.T) {
 
 		var a policy.Alarms
 		r.AddNotes(&a)
-		if all := a.All(); len(all) != 1 || len(a.Warnings) > 0 || !strings.Contains(all[0].Text, "gone:443") {
+		if all := a.Coded; len(all) != 1 || len(a.Warnings) > 0 || !strings.Contains(all[0].Text, "gone:443") {
 			t.Errorf("the alarms are %+v, want only a note about the target", all)
 		}
 	})

@@ -256,7 +256,7 @@ func (f *fleet) says(m *fleetMember, phrase string) bool {
 	}
 
 	status := m.node.Cluster(f.t.Context())
-	return slices.ContainsFunc(status.All(), func(a policy.Alarm) bool { return strings.Contains(a.Text, phrase) })
+	return slices.ContainsFunc(status.Coded, func(a policy.Alarm) bool { return strings.Contains(a.Text, phrase) })
 }
 
 // isBack reports whether a member has its role and the current keys, and has a secret or has reported since a time.

@@ -84,7 +84,7 @@ func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
 		s.Summary += "no leader"
 	}
 
-	faults := slices.DeleteFunc(slices.Clone(c.All()), func(a policy.Alarm) bool {
+	faults := slices.DeleteFunc(slices.Clone(c.Coded), func(a policy.Alarm) bool {
 		return a.Severity == policy.SeverityNote || alarm.ReferencesMissing.Is(a)
 	})
 	if len(faults) > 0 {
@@ -102,7 +102,7 @@ func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
 
 // clusterProblems returns the lines about the cluster itself.
 func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
-	if alarm.NodeRemoved.In(c.All()) {
+	if alarm.NodeRemoved.In(c.Coded) {
 		return []problem{{rank: rankBlind, StatusProblem: api.StatusProblem{
 			Kind: "cluster", Tone: toneUnknown, Summary: c.Node + " was removed from the cluster, and no longer serves DNS",
 			Next: "Ask another node. Shut this one down, and wipe its data directory", Manual: "/docs/operate/nodes#remove-a-node",
@@ -110,7 +110,7 @@ func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 	}
 
 	list := memberProblems(c, from)
-	for _, a := range c.All() {
+	for _, a := range c.Coded {
 		p := problem{rank: rankWarning, StatusProblem: api.StatusProblem{
 			Kind: "cluster", Tone: toneDegraded, Summary: a.Text, Next: "To see every alarm", Command: "meridian cluster check", Manual: manualOther,
 		}}

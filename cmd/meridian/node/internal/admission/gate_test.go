@@ -358,7 +358,7 @@ func TestCheckJoin(t *testing.T) {
 
 	var a policy.Alarms
 	c.AddAlarm(&a)
-	if got := a.All(); len(got) != 1 || !alarm.Notifies(got[0]) {
+	if got := a.Coded; len(got) != 1 || !alarm.Notifies(got[0]) {
 		t.Errorf("once it has joined: alarms = %v, want one that receivers hear of", got)
 	}
 }

@@ -150,7 +150,7 @@ func addMemberProblems(members []policy.MemberStatus, a *policy.Alarms) {
 	var merged []*policy.Alarm
 	byText := map[string]*policy.Alarm{}
 	for _, m := range members {
-		for _, own := range m.All() {
+		for _, own := range m.Coded {
 			first := byText[own.Text]
 			if first == nil {
 				first = &own

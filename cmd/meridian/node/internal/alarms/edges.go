@@ -22,7 +22,7 @@ func AddNameserverAlarms(c *policy.ClusterStatus, dns []policy.Alarm, withholdin
 	edges := map[string]*policy.Alarms{} // by label
 	for _, m := range c.Members {
 		if m.Edge {
-			edges[m.Node] = &policy.Alarms{Coded: slices.Clone(m.All())}
+			edges[m.Node] = &policy.Alarms{Coded: slices.Clone(m.Coded)}
 			addClockAndCertificate(m, c.Node, edges[m.Node], now)
 		}
 	}
@@ -161,7 +161,7 @@ func isLeft(m policy.MemberStatus) bool {
 	if !m.Reachable {
 		return m.Stopped == "" && time.Duration(m.LastHeard) <= MemberLostAfter
 	}
-	return m.Published.Index > 0 && !alarm.SigningFailed.In(m.All())
+	return m.Published.Index > 0 && !alarm.SigningFailed.In(m.Coded)
 }
 
 // AddEdgeSetting warns if the setting in node.yaml contradicts the node's member record, which may be nil.

@@ -32,7 +32,7 @@ func clusterWithEdges(voters, edges, lost int) policy.ClusterStatus {
 func codesOf(c *policy.ClusterStatus, dns ...policy.Alarm) (list []string) {
 	AddMissingMembers(*c, "", &c.Amiss)
 	AddNameserverAlarms(c, dns, nil, time.Now())
-	for _, a := range c.All() {
+	for _, a := range c.Coded {
 		list = append(list, fmt.Sprint(a.Severity, " ", a.Code))
 	}
 
@@ -52,8 +52,8 @@ func TestLostEdgesPageOnlyIfFewNameserversAreLeft(t *testing.T) {
 		if got := strings.Join(codesOf(&status), ","); got != c.want {
 			t.Errorf("%d voters, %d of %d edges lost: alarms = %q, want %q", c.voters, c.lost, c.edges, got, c.want)
 		}
-		if c.want == warning && len(status.All()[0].Members) != c.lost {
-			t.Errorf("the warning names %v, want %d edges", status.All()[0].Members, c.lost)
+		if c.want == warning && len(status.Coded[0].Members) != c.lost {
+			t.Errorf("the warning names %v, want %d edges", status.Coded[0].Members, c.lost)
 		}
 	}
 }
@@ -82,7 +82,7 @@ func TestEdgesWithWrongAnswers(t *testing.T) {
 	AddNameserverAlarms(&c, nil, nil, time.Now())
 
 	var got []string
-	for _, a := range c.All() {
+	for _, a := range c.Coded {
 		got = append(got, fmt.Sprint(a.Severity, " ", a.Code, " ", a.Members, " ", alarm.Notifies(a)))
 	}
 

@@ -52,7 +52,7 @@ func PrependFindings(a *policy.Alarms, assessment *assess.Assessment) {
 		text := fmt.Sprintf("problems of the kind %q that are not listed here: %d; see meridian status", k.code, count[k]-maxFindings)
 		all.Raise(policy.Alarm{Code: string(k.code), Severity: k.severity, Text: text})
 	}
-	for _, alarm := range a.All() {
+	for _, alarm := range a.Coded {
 		all.Raise(alarm)
 	}
 	*a = all

@@ -21,7 +21,7 @@ func TestRekeyAlarms(t *testing.T) {
 
 		var a policy.Alarms
 		AddRekey(s, now, nil, &a)
-		if got := a.All(); len(got) != 1 || got[0].Code != want {
+		if got := a.Coded; len(got) != 1 || got[0].Code != want {
 			t.Errorf("alarms = %v, want %s", got, want)
 		}
 	}
@@ -42,7 +42,7 @@ func TestRemovedCallerAlarm(t *testing.T) {
 
 		var a policy.Alarms
 		AddRemovedCallers(s, now.UnixNano(), []peer.RemovedCaller{{ID: "m1", At: now.Add(-c.called)}}, &a)
-		if got := a.All(); len(got) != c.want {
+		if got := a.Coded; len(got) != c.want {
 			t.Errorf("removed %v ago, called %v ago: alarms = %v, want %d", c.removed, c.called, got, c.want)
 		}
 	}
@@ -68,7 +68,7 @@ func TestNewMemberHasMissedNoRekey(t *testing.T) {
 
 		var a policy.Alarms
 		AddRekey(s, 0, []policy.MemberStatus{{Member: m, Silent: c.silent}}, &a)
-		if got := a.All(); len(got) != c.want {
+		if got := a.Coded; len(got) != c.want {
 			t.Errorf("%s: alarms = %v, want %d", name, got, c.want)
 		}
 	}

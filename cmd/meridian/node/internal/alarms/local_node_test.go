@@ -40,8 +40,8 @@ func TestMissingReferencesAreANoteInThreeRegions(t *testing.T) {
 
 		var a policy.Alarms
 		AddMissingReferences(&a, s, "192.0.2.1:7300", nil)
-		if len(a.All()) != 1 || len(a.Warnings) != warnings {
-			t.Errorf("nodes in %s: got %+v, want one alarm and %d warnings", regions, a.All(), warnings)
+		if len(a.Coded) != 1 || len(a.Warnings) != warnings {
+			t.Errorf("nodes in %s: got %+v, want one alarm and %d warnings", regions, a.Coded, warnings)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func TestHashMismatchAlarms(t *testing.T) {
 		}
 
 		want := c.critical || slices.Contains(c.all, edge)
-		if notifies := slices.ContainsFunc(a.All(), alarm.Notifies); notifies != want {
+		if notifies := slices.ContainsFunc(a.Coded, alarm.Notifies); notifies != want {
 			t.Errorf("%s: notifies = %v, want %v", name, notifies, want)
 		}
 	}

@@ -66,7 +66,7 @@ func (w *Watcher) watchProblems(ctx context.Context) {
 	c := w.Cluster(ctx)
 	alarms.AddMissingMembers(c, c.Leader, &c.Amiss)
 	a := assess.WithLogs(snap, w.Clock.Now(snap.State), w.Logs())
-	p := notify.Problems{Alarms: c.All(), Findings: a.Detected(), Unreported: a.Unheard()}
+	p := notify.Problems{Alarms: c.Coded, Findings: a.Detected(), Unreported: a.Unheard()}
 	for _, open := range w.Notifier.OpenProblems() {
 		p.Silent = append(p.Silent, a.Unobserved(open.Witnesses)...)
 		if pool, ok := strings.CutPrefix(open.Key, assess.NoStandby.Kind().NoticeKey+"/pool/"); ok && a.LacksStandby(pool) {

@@ -59,7 +59,7 @@ func severityOf(c *Checker, target policy.Member, observers ...map[string]rpc.DN
 
 	var a policy.Alarms
 	c.AddAlarms(replies, &a)
-	for _, alarm := range a.All() {
+	for _, alarm := range a.Coded {
 		all += alarm.Severity
 	}
 	return all

@@ -13,7 +13,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // Disk or memory corruption can make replicas diverge. Such a node answers wrongly, and passes its state on to nodes
@@ -38,7 +37,7 @@ func (m *Manager) StateHashAt(at policy.Position) *rpc.StateHash {
 	if !ok {
 		return nil
 	}
-	return &rpc.StateHash{At: at, Hash: fmt.Sprintf("%016x", sum), Level: feature.Latest, Build: buildID(), Leader: store.Status().Leader}
+	return &rpc.StateHash{At: at, Hash: fmt.Sprintf("%016x", sum), Build: buildID(), Leader: store.Status().Leader}
 }
 
 // findOpposingMajority looks for a majority of all voters that run this node's build and agree on a hash other than

@@ -12,8 +12,8 @@ import (
 // Only a majority of all voters, with one other hash at the same position, outvotes a node.
 func TestFindOpposingMajority(t *testing.T) {
 	at := policy.Position{Epoch: 1, Index: 42}
-	mine := rpc.StateHash{At: at, Hash: "a", Level: 8, Build: "x", Leader: "m2"}
-	other := rpc.StateHash{At: at, Hash: "b", Level: 8, Build: "x", Leader: "m2"}
+	mine := rpc.StateHash{At: at, Hash: "a", Build: "x", Leader: "m2"}
+	other := rpc.StateHash{At: at, Hash: "b", Build: "x", Leader: "m2"}
 	with := func(edit func(*rpc.StateHash)) rpc.StateHash {
 		h := other
 		edit(&h)

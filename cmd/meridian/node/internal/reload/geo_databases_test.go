@@ -255,7 +255,7 @@ func TestBrokenDatabaseFallsBack(t *testing.T) {
 		var a policy.Alarms
 		w.AddAlarms(&a)
 		if len(a.Warnings) != alarms || len(a.Critical) != critical {
-			t.Errorf("%s: got %+v, want %d alarms, %d of them critical", when, a.All(), alarms, critical)
+			t.Errorf("%s: got %+v, want %d alarms, %d of them critical", when, a.Coded, alarms, critical)
 		}
 	}
 

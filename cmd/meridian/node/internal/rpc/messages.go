@@ -16,7 +16,7 @@ type StatusRequest struct {
 	EdgeChecks  bool `json:"edgeChecks,omitempty"`  // asks for the edges in StatusReply.DNSChecks too
 }
 
-// StatusReply is a member's reply to a status request. Earlier releases send only the MemberStatus.
+// StatusReply is a member's reply to a status request.
 type StatusReply struct {
 	policy.MemberStatus
 	At       time.Time       `json:"at"`                 // the member's wall clock
@@ -24,10 +24,10 @@ type StatusReply struct {
 	Able     int             `json:"able"`               // the highest feature level that it supports
 	RaisedIn *units.Duration `json:"raisedIn,omitempty"` // when it would raise the feature level, if it were the leader
 
-	Revision uint64 `json:"revision,omitempty"` // of its state; earlier releases do not say
+	Revision uint64 `json:"revision,omitempty"` // of its state
 
-	NoBackups bool   `json:"noBackups,omitempty"` // it schedules none; earlier releases do not say
-	Leader    string `json:"leader,omitempty"`    // label of the leader that it follows; earlier releases do not say
+	NoBackups bool   `json:"noBackups,omitempty"` // it schedules none
+	Leader    string `json:"leader,omitempty"`    // label of the leader that it follows
 
 	PassphraseID string `json:"passphraseID,omitempty"` // tells hand-written backup passphrases apart
 	Unattended   bool   `json:"unattended,omitempty"`   // it joins by itself after losing its data, as under Helm
@@ -38,7 +38,7 @@ type StatusReply struct {
 	Withholding bool     `json:"withholding,omitempty"` // it gives no DNS answers, on purpose
 	Stalled     []string `json:"stalled,omitempty"`     // the IDs of the nodes that its large messages do not reach
 
-	Site *SiteView `json:"site,omitempty"` // nil for an edge or agent; earlier releases do not say
+	Site *SiteView `json:"site,omitempty"` // nil for an edge or agent
 }
 
 // SiteView is what a voter sees of the other regions.
@@ -61,7 +61,6 @@ type DNSCheck struct {
 type StateHash struct {
 	At     policy.Position `json:"at"`
 	Hash   string          `json:"hash"`
-	Level  int             `json:"level"`            // the highest feature level that the node supports
 	Build  string          `json:"build,omitempty"`  // digest of the executable; empty if unknown
 	Leader string          `json:"leader,omitempty"` // ID of the node's current leader
 }

@@ -111,7 +111,7 @@ func (c *sites) alarms(broken string) []policy.Alarm {
 
 	var a policy.Alarms
 	AddAlarms(c.state, "witness", replies, &a)
-	return a.All()
+	return a.Coded
 }
 
 // cut holds the paths that a cut link between east and west breaks.

@@ -47,7 +47,7 @@ func (svc *Service) BriefCluster(ctx context.Context) policy.ClusterStatus {
 func (svc *Service) Following(ctx context.Context) (ids []string) {
 	s := svc.State()
 	for _, r := range svc.ask(ctx, s, false).replies {
-		if leaderOfOthers(s, "", []rpc.Reply[rpc.StatusReply]{r}) != "" && !r.Value.MissesChanges() {
+		if leaderOfOthers("", []rpc.Reply[rpc.StatusReply]{r}) != "" && !r.Value.MissesChanges() {
 			ids = append(ids, r.ID)
 		}
 	}
@@ -70,7 +70,7 @@ func (svc *Service) cluster(ctx context.Context, brief bool) policy.ClusterStatu
 
 	c.Withholding = svc.Stranded.Withholding()
 	if c.Leader == "" {
-		c.OthersLeader = leaderOfOthers(s, c.Node, found.replies)
+		c.OthersLeader = leaderOfOthers(c.Node, found.replies)
 	}
 
 	svc.addMembers(&c, found)
@@ -210,15 +210,9 @@ func featureStatus(s *policy.State, leader string, replies []rpc.Reply[rpc.Statu
 }
 
 // leaderOfOthers returns the label of a leader that another node follows, or "". self is this node's label.
-func leaderOfOthers(s *policy.State, self string, replies []rpc.Reply[rpc.StatusReply]) string {
+func leaderOfOthers(self string, replies []rpc.Reply[rpc.StatusReply]) string {
 	for _, r := range replies {
-		leader := r.Value.Leader
-		if sum := r.Value.Sum; leader == "" && sum != nil { // an earlier release names it only there
-			m, _ := s.Members.Get(sum.Leader)
-			leader = m.Node
-		}
-
-		if r.Node != self && leader != "" && leader != self {
+		if leader := r.Value.Leader; r.Node != self && leader != "" && leader != self {
 			return leader
 		}
 	}

@@ -27,9 +27,6 @@ const (
 	answerLifetime = 2500 * time.Millisecond
 	// resumeWithin is how long a node that receives entries again may wait until it serves them.
 	resumeWithin = 2 * time.Second
-
-	// namesLeader is the first feature level whose releases name their leader in a status.
-	namesLeader = 17
 )
 
 // Guard withholds a node's answers once it has received nothing for Grace while a majority with a leader was ahead, but
@@ -69,17 +66,12 @@ type sighting struct {
 
 // isBehind reports whether the node says that it is behind the cluster.
 func (v *sighting) isBehind() bool {
-	return alarm.NodeBehind.In(v.All())
+	return alarm.NodeBehind.In(v.Coded)
 }
 
 // cannotWrite reports whether the node says that it cannot store changes, in its journal or in Raft's log.
 func (v *sighting) cannotWrite() bool {
-	return alarm.JournalUnwritable.In(v.All()) || alarm.NotFollowing.In(v.All())
-}
-
-// isLed reports whether the node has a leader. An earlier release does not say, but is soon behind without one.
-func (v *sighting) isLed() bool {
-	return v.Leader != "" || (v.Able < namesLeader && !v.isBehind())
+	return alarm.JournalUnwritable.In(v.Coded) || alarm.NotFollowing.In(v.Coded)
 }
 
 // Run watches the node until ctx is done. The DNS server outlasts it, and stays as it is.
@@ -136,7 +128,7 @@ func (g *Guard) survey(s *policy.State, intake raftstore.Intake) (found survey) 
 		}
 
 		v, ok := g.seen[m.ID]
-		if !ok || !v.isLed() || v.Leader == self.Node {
+		if !ok || v.Leader == "" || v.Leader == self.Node {
 			continue
 		}
 

@@ -13,7 +13,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
@@ -38,7 +37,7 @@ func newSituation(t *testing.T) *situation {
 		name := fmt.Sprint("ns", i)
 		s.setAddress(name, fmt.Sprintf("198.51.100.%d:53", i))
 		s.others[name] = &rpc.StatusReply{
-			MemberStatus: policy.MemberStatus{Applied: 1000, Published: policy.Position{Index: 1000}}, Leader: "ns2", Able: feature.Latest,
+			MemberStatus: policy.MemberStatus{Applied: 1000, Published: policy.Position{Index: 1000}}, Leader: "ns2",
 		}
 	}
 
@@ -128,7 +127,6 @@ func TestWithholdsAfterGrace(t *testing.T) {
 		}
 
 		s.others = others
-		s.others["ns3"].Leader, s.others["ns3"].Able = "", 16 // an earlier release
 		if s.run(t, graceSteps) {
 			t.Error("the time in which it was cut off counted towards the grace period")
 		}
