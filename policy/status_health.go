@@ -71,7 +71,7 @@ type SeenCertificate struct {
 	Check    string    `json:"check"`
 	Endpoint string    `json:"endpoint"`
 	Monitor  string    `json:"monitor"`
-	Issued   time.Time `json:"issued,omitzero"` // the start of its validity; zero from earlier releases
+	Issued   time.Time `json:"issued,omitzero"` // the start of its validity
 	Expires  time.Time `json:"expires"`
 	Seen     time.Time `json:"seen"`
 	SeenBy   string    `json:"-"` // the label of the member, if that is not this node

@@ -35,7 +35,7 @@ type assignment struct {
 
 	Steered *policy.SteeredNames `json:"steered,omitempty"` // only if a check follows redirects
 
-	// Outage holds the checks of a simulated outage. An earlier release ignores them, and casts no vote on them.
+	// Outage holds the checks of a simulated outage.
 	Outage []policy.Check `json:"outage,omitempty"`
 }
 

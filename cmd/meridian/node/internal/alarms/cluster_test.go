@@ -20,11 +20,11 @@ func TestClockCertificateAndVersionAlarms(t *testing.T) {
 	}
 
 	now := end.Add(-20 * 24 * time.Hour)
-	old := policy.MemberStatus{Member: policy.Member{Node: "ns9", Feature: 6}, Reachable: true} // an earlier release reports no details
+	bare := policy.MemberStatus{Member: policy.Member{Node: "ns9", Feature: 6}, Reachable: true}
 	of := func(authority *policy.NodeCertificate, members ...policy.MemberStatus) policy.Alarms {
 		return ForCluster(policy.ClusterStatus{Node: "ns1", Leader: "ns1", Members: members, Authority: authority}, "", now)
 	}
-	if got := of(nil, member("ns1", "v1"), member("ns2", "v1"), old).Warnings; got != nil {
+	if got := of(nil, member("ns1", "v1"), member("ns2", "v1"), bare).Warnings; got != nil {
 		t.Errorf("unexpected alarms: %q", got)
 	}
 

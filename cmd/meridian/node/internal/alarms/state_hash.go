@@ -22,8 +22,8 @@ type MemberHash struct {
 	build string
 }
 
-// MemberHashOf extracts a member's state hash from its status. Earlier releases report only the hash of their newest
-// state.
+// MemberHashOf extracts a member's state hash from its status. A member that has none at the requested position
+// counts with the hash of its newest state.
 func MemberHashOf(m policy.Member, results rpc.StatusReply) MemberHash {
 	if h := results.Sum; h != nil {
 		return MemberHash{m.Node, m.Voter, m.Edge, h.At.Index, h.Hash, h.Build}

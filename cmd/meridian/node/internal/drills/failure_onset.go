@@ -76,7 +76,7 @@ func failedSince(samples []policy.SampleView, decided int64) (first int64) {
 			return first
 		case !e.FailingSince.IsZero() && e.FailingSince.UnixNano() <= decided:
 			return e.FailingSince.UnixNano()
-		case before: // an earlier release does not send FailingSince
+		case before: // a refused probe resets FailingSince
 			first = e.At.UnixNano()
 		}
 	}

@@ -19,7 +19,7 @@ func TestFirstFailure(t *testing.T) {
 		"older than the samples":     {[][]policy.SampleView{failing(41), failing(40), failing(42)}, 40},
 		"one vantage failed earlier": {[][]policy.SampleView{failing(1), failing(41)}, 41},
 		"nobody saw it begin":        {[][]policy.SampleView{{{At: at(99)}, {At: at(98)}}}, 0},
-		"earlier release":            {[][]policy.SampleView{{{At: at(99)}, {At: at(98)}, {At: at(97), OK: true}}}, 98},
+		"the samples show it":        {[][]policy.SampleView{{{At: at(99)}, {At: at(98)}, {At: at(97), OK: true}}}, 98},
 		"a later failure":            {[][]policy.SampleView{failing(110)}, 0},
 	} {
 		var vantages []policy.VantageSamples

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
-// Call is the call in which two nodes exchange a Message. Earlier releases do not know it.
+// Call is the call in which two nodes exchange a Message.
 const Call = "island"
 
 // A Message tells another node of the failures and promotions that the sender found in island mode, and answers those

@@ -93,7 +93,7 @@ func TestNewLeaderWaitsBeforeMarkingAbsent(t *testing.T) {
 		}{
 			"just begun":     {feature.Latest, time.Duration(absentAfter) - time.Second, false},
 			"a minute later": {feature.Latest, time.Duration(absentAfter) + time.Second, true},
-			"an older node":  {feature.Restore - 1, time.Hour, false},
+			"a lower level":  {feature.Restore - 1, time.Hour, false},
 		} {
 			s := nodetest.State(1)
 			s.Feature = c.feature

@@ -60,7 +60,7 @@ type CatchUp struct {
 // Progress is another node's position in the log.
 type Progress struct {
 	At  policy.Position
-	Led bool // it has a leader; earlier releases do not say
+	Led bool // it has a leader
 }
 
 // catchUpAttempt is the state of one call of CatchUp.Run.

@@ -93,7 +93,7 @@ func (m *Manager) certify(ctx context.Context, id string, csr []byte) (trust.Cer
 	return m.issue(m.State(), member, csr)
 }
 
-// HandleRenewAgent serves an agent's yearly request for a new certificate, in the form that all releases know.
+// HandleRenewAgent serves an agent's yearly request for a new certificate.
 func (m *Manager) HandleRenewAgent(ctx context.Context, from string, csr []byte) ([]byte, error) {
 	if member, _ := m.State().Members.Get(from); !member.Agent {
 		return nil, apierr.Errorf(apierr.Conflict, "%s is not an agent of this cluster", from)
@@ -117,8 +117,7 @@ func (m *Manager) HandleCertify(ctx context.Context, from string, body []byte) (
 	return json.Marshal(cert)
 }
 
-// maxClockError is how far off a clock may be and still issue certificates. Earlier releases refuse certificates from
-// further in the future.
+// maxClockError is how far off a clock may be and still issue certificates.
 const maxClockError = time.Hour
 
 // CheckClock compares this node's clock with the others', and returns an error if most of those that answer contradict

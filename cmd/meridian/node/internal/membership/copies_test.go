@@ -45,7 +45,7 @@ func TestDNSAddressWaitsForItsLevel(t *testing.T) {
 	}
 }
 
-// An older node would drop the field, and its state hash would differ.
+// A record with the field is refused below its level.
 func TestMemoryIsAnnouncedFromItsLevel(t *testing.T) {
 	for level, want := range map[int]int64{feature.Memory - 1: 0, feature.Memory: 1 << 30} {
 		if got := atLevel(policy.Member{Memory: 1 << 30}, level).Memory; got != want {

@@ -312,8 +312,8 @@ func (m *Manager) ownRecord() policy.Member {
 	return member
 }
 
-// atLevel returns a node's record without the fields that the nodes of a feature level cannot decode. The node
-// announces them once the level is raised.
+// atLevel returns a node's record without the fields that need a higher feature level. The node announces them
+// once the level is raised.
 func atLevel(member policy.Member, level int) policy.Member {
 	if level < feature.Health && !member.Agent {
 		member.Budget = 0

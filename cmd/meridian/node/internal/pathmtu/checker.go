@@ -18,7 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/alarm"
 )
 
-// Call carries padding, which [Handle] discards. An earlier release refuses it, which proves just as much.
+// Call carries padding, which [Handle] discards. A node that is starting refuses it, which proves just as much.
 const Call = "padding"
 
 const (

@@ -29,7 +29,7 @@ func TestBlackHole(t *testing.T) {
 					<-ctx.Done()
 					return nil, ctx.Err()
 				}
-				return nil, apierr.Errorf(apierr.NotFound, "an earlier release")
+				return nil, apierr.Errorf(apierr.NotFound, "the node is starting")
 			},
 		}
 		go c.Run(t.Context())

@@ -61,7 +61,7 @@ func TestSidecarIsSilentOnlyOnceItHasStopped(t *testing.T) {
 			t.Errorf("its return gave %q", got)
 		}
 		if got := c.nodes[1].Logs().Missing; len(got) != 1 {
-			t.Errorf("missing nodes = %q, want the one of an earlier release", got)
+			t.Errorf("missing nodes = %q, want the one that does not answer", got)
 		}
 	})
 }

@@ -20,7 +20,7 @@ import (
 
 const endpoint, address = "endpoint/web/a", "203.0.113.1"
 
-// A cluster has two watchers, and a third node of an earlier release. It runs on synctest's clock.
+// A cluster has two watchers, and a third node that does not answer. It runs on synctest's clock.
 type cluster struct {
 	*testing.T
 	snap  *snapshot.Snapshot

@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// CallForward asks a node to make a call to another. [ForwardHandler] serves it. Earlier releases do not know it.
+// CallForward asks a node to make a call to another. [ForwardHandler] serves it.
 const CallForward = "forward-read"
 
 // forwardAfter is how long a direct call may take before the leader is asked as well.

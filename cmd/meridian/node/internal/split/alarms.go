@@ -18,8 +18,7 @@ const maxNames = 5
 // A reply is a member's status, with its view.
 type reply = rpc.Reply[rpc.StatusReply]
 
-// A side is the nameservers of one region that vote, and report to the leader. A node of an earlier release, or one that
-// has not replied, has no view.
+// A side is the nameservers of one region that vote, and report to the leader. A node that has not replied has no view.
 type side []reply
 
 // AddAlarms raises an alarm for each two regions that are split, if either sends its clients to the other. leader is the

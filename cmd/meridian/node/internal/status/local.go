@@ -61,7 +61,7 @@ func (svc *Service) handleLocal(ctx context.Context, _ string, body []byte) ([]b
 func basicSettings(c nodeconfig.Config) string {
 	text := fmt.Sprintln(c.Region, c.DNS.Listen, c.DNS.Advertise, c.API.Listen, c.Cluster.Advertise,
 		c.Probing.Allow, c.Probing.Reference)
-	if c.API.Loopback == "" { // the running node may be of an earlier release
+	if c.API.Loopback == "" { // the running node may be of the previous release, which compares this text
 		return text
 	}
 

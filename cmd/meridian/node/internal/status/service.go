@@ -77,7 +77,7 @@ type Service struct {
 	Crashes    *crashloop.Guard
 }
 
-// callSite asks a voter only for its view of the other regions. The leader forwards it, and earlier releases do not know it.
+// callSite asks a voter only for its view of the other regions. The leader forwards it.
 const callSite = "site"
 
 // RegisterHandlers registers the calls by which other nodes, and [Local], ask for the status.

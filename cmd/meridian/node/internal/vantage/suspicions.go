@@ -18,7 +18,7 @@ const maxRelayed = 256
 const maxRechecks = 5 * probes.MaxExtraRate
 
 // The key of a check to recheck travels among the suspicions, XORed with the mask for its reason. Keys are hashes, so
-// the result is the key of no check, and earlier releases ignore it.
+// the result is the key of no check.
 const (
 	atRiskMask    = 0x9e3779b97f4a7c15
 	undrainedMask = 0xc2b2ae3d27d4eb4f

@@ -28,8 +28,8 @@ type departureReply struct {
 	TTL      uint32         `json:"ttl"`
 	ToGo     time.Duration  `json:"toGo"`
 	Last     *time.Duration `json:"last,omitempty"`
-	Returned *time.Duration `json:"returned,omitempty"` // earlier releases do not send it
-	Moved    *time.Duration `json:"moved,omitempty"`    // nor this
+	Returned *time.Duration `json:"returned,omitempty"`
+	Moved    *time.Duration `json:"moved,omitempty"`
 }
 
 // LocalDepartures returns the endpoints that recently left this node's answers, oldest first.
@@ -84,9 +84,9 @@ func (svc *Service) Departures(ctx context.Context) policy.Departures {
 // departures is like Departures, but returns at most limit departures, the newest ones.
 func (svc *Service) departures(ctx context.Context, limit int) policy.Departures {
 	members := find.Nameservers(svc.State(), "")
-	var outside []rpc.Reply[[]observedReply] // earlier releases do not answer this call
+	var outside []rpc.Reply[[]observedReply]
 	var both sync.WaitGroup
-	var hasLeader []rpc.Reply[leaderPeriodsReply] // nor this one
+	var hasLeader []rpc.Reply[leaderPeriodsReply]
 	both.Go(func() {
 		hasLeader = rpc.Gather(ctx, svc.Peers, members, time.Second, "led", struct{}{}, func(context.Context) (leaderPeriodsReply, error) { return svc.LocalLeaderPeriods(), nil })
 	})
