@@ -32,7 +32,6 @@ type FailureVote struct {
 	Sampled        bool // the rates rest on at least one probe
 	Recurring      bool // the endpoint has failed, recovered and failed again, and has just passed a probe
 	Settled        bool // the rates rest on enough probes to be compared with those of another unreliable target
-	Widespread     bool // set only by version 0.4.0, and ignored
 }
 
 // Byte packs the vote into one byte.
@@ -47,9 +46,6 @@ func (v FailureVote) Byte() byte {
 	if v.Recurring {
 		b |= 1 << 6
 	}
-	if v.Widespread {
-		b |= 1 << 7
-	}
 	return b
 }
 
@@ -57,7 +53,7 @@ func (v FailureVote) Byte() byte {
 func failureVoteOf(b byte) FailureVote {
 	return FailureVote{
 		Endpoint: Reliability(b & 3), Pool: Reliability(b >> 2 & 3),
-		Sampled: b&(1<<4) != 0, Settled: b&(1<<5) != 0, Recurring: b&(1<<6) != 0, Widespread: b&(1<<7) != 0,
+		Sampled: b&(1<<4) != 0, Settled: b&(1<<5) != 0, Recurring: b&(1<<6) != 0,
 	}
 }
 

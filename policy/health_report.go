@@ -42,12 +42,11 @@ type Report struct {
 	Seq        uint64 // increases with each report of that process
 	Abstaining bool
 	Opinions   []Opinion // sorted by check ID, but receivers must not rely on that
-	// Roles is true if the report includes replication statuses, which nodes below feature.Roles cannot decode.
-	Roles bool
-	// Failures is true if it includes failure rates, which nodes below feature.FailureRates cannot decode.
-	Failures bool
-	// Lookups is true if it includes lookups, which nodes below feature.Lookups cannot decode.
-	Lookups bool
+
+	// These say which parts of the opinions are encoded. Release 0.9.0 leaves some out at a low feature level.
+	Roles    bool // replication statuses
+	Failures bool // failure rates
+	Lookups  bool
 }
 
 // MaxOpinions is the maximum number of opinions in a report. That many fit in one call between nodes (16 MiB).

@@ -167,10 +167,10 @@ func TestReportWithRoles(t *testing.T) {
 		t.Errorf("the role of no opinion: %v", err)
 	}
 
-	r.Roles = false // the format for older nodes
+	r.Roles = false // as release 0.9.0 sends it at a low feature level
 	b, _ = r.MarshalBinary()
 	if got.UnmarshalBinary(b) != nil || b[0] != reportVersion || got.Opinions[0].Roles {
-		t.Error("roles are sent to nodes that cannot read them")
+		t.Error("a report without Roles has roles")
 	}
 }
 

@@ -210,7 +210,7 @@ func (n *Node) runReporter(ctx context.Context) error {
 		BytesSent: vantage.NewBytesCounter(n.registry), Recipients: n.reportRecipients,
 		Changed: n.vantage.Prober.Changed(), DeliverLocal: n.vantage.AddReport,
 		Blocked: func() bool { return n.vantage.Prober.Blocked(alarms.StallLimit) },
-		Current: func() policy.Report { return n.vantage.OwnReport(n.State().Feature) },
+		Current: n.vantage.OwnReport,
 		Send: func(ctx context.Context, addr, call string, body []byte) error {
 			_, err := n.port.Call(ctx, addr, call, body)
 			n.members.CheckRemoved(err, addr)

@@ -280,7 +280,7 @@ func (j *simJudge) work(tick int) {
 
 	for _, v := range j.servers {
 		if v.edge != nil && !v.stopped {
-			v.vantage.AddReport(v.vantage.OwnReport(feature.Latest))
+			v.vantage.AddReport(v.vantage.OwnReport())
 		}
 		if !v.stopped {
 			runSteps(v.ctx, v.steps, tick)

@@ -24,14 +24,15 @@ type assignment struct {
 	Same    bool              `json:"same,omitempty"` // the agent's assignment is current; only At is set
 	Digest  string            `json:"digest,omitempty"`
 	At      policy.Position   `json:"at"`
-	Self    policy.Member     `json:"self"`            // the agent's member record
-	Nodes   []policy.Member   `json:"nodes"`           // the nodes to report to
-	Checks  []policy.Check    `json:"checks"`          // sorted by ID
-	Secrets map[string]string `json:"secrets"`         // unsealed secrets that the checks need; never written to the agent's disk
-	Roles   bool              `json:"roles,omitempty"` // reports may include the roles of database servers
+	Self    policy.Member     `json:"self"`    // the agent's member record
+	Nodes   []policy.Member   `json:"nodes"`   // the nodes to report to
+	Checks  []policy.Check    `json:"checks"`  // sorted by ID
+	Secrets map[string]string `json:"secrets"` // unsealed secrets that the checks need; never written to the agent's disk
 
-	Failures bool `json:"failures,omitempty"` // reports may include failure rates
-	Lookups  bool `json:"lookups,omitempty"`  // reports may include lookups
+	// These say what reports may include, as in policy.Report. Only a node of release 0.9.0 ever clears them.
+	Roles    bool `json:"roles,omitempty"`
+	Failures bool `json:"failures,omitempty"`
+	Lookups  bool `json:"lookups,omitempty"`
 
 	Steered *policy.SteeredNames `json:"steered,omitempty"` // only if a check follows redirects
 
@@ -64,19 +65,8 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 		return nil, apierr.Errorf(apierr.Unavailable, "this node cannot assign probes to agent %s, because it does not know that agent as a cluster member; an agent that has just joined will retry by itself", from)
 	}
 
-	roles := s.Feature >= feature.Roles
-	digest := fmt.Sprintf("%x-%x-%x-%x", s.Epoch, s.ConfigRevision, s.Members.Sum(), s.Secrets.Sum())
-	if roles {
-		digest += "-roles"
-	}
-	failures := s.Feature >= feature.FailureRates
-	if failures {
-		digest += "-failures"
-	}
-	lookups := s.Feature >= feature.Lookups
-	if lookups {
-		digest += "-lookups"
-	}
+	// Agents ask the nodes in turn, so the digest must be the one that release 0.9.0 computes.
+	digest := fmt.Sprintf("%x-%x-%x-%x-roles-failures-lookups", s.Epoch, s.ConfigRevision, s.Members.Sum(), s.Secrets.Sum())
 	list := as.Vantage.Checks(s)
 	if list.Postponed {
 		return nil, vantage.ErrPostponed
@@ -93,8 +83,8 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 	}
 
 	a := assignment{
-		Digest: digest, At: s.Position(), Self: self, Nodes: find.Voters(s, ""), Checks: list.ChecksOf(from), Secrets: map[string]string{}, Roles: roles,
-		Failures: failures, Lookups: lookups, Outage: outage.ChecksOf(from),
+		Digest: digest, At: s.Position(), Self: self, Nodes: find.Voters(s, ""), Checks: list.ChecksOf(from), Secrets: map[string]string{},
+		Roles: true, Failures: true, Lookups: true, Outage: outage.ChecksOf(from),
 	}
 	for i := range a.Nodes {
 		if a.Nodes[i].ID == as.Vantage.ID() { // its record may still be that of the version before the upgrade

@@ -5,7 +5,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/probes"
@@ -36,9 +35,9 @@ func TestFailuresAtExpiredAddresses(t *testing.T) {
 	nodetest.Must(t, err)
 
 	for name, c := range map[string]struct {
-		own, other         string
-		abstains, oldLevel bool
-		want               policy.Status
+		own, other string
+		abstains   bool
+		want       policy.Status
 	}{
 		"the same address":           {own: "+aaa", other: "+AAA", want: policy.Down},
 		"it expires during the run":  {own: "+AAa", other: "+AAA", want: policy.Down},
@@ -52,16 +51,10 @@ func TestFailuresAtExpiredAddresses(t *testing.T) {
 		"too few for the other":      {own: "+aaa", other: "+AA"},
 		"neither has a resolver":     {own: "+aaa", other: "+aaa"},
 		"the other abstains":         {own: "+aaa", other: "+AAA", abstains: true},
-		"an earlier level":           {own: "+aaa", other: "+AAA", oldLevel: true},
 	} {
-		level := feature.Lookups
-		if c.oldLevel {
-			level--
-		}
-
 		table := NewReportTable()
 		send := func(id, samples string, abstains bool) {
-			r := (&Vantage{Prober: prober, ID: func() string { return id }}).OwnReport(level)
+			r := (&Vantage{Prober: prober, ID: func() string { return id }}).OwnReport()
 			r.Abstaining = abstains
 			r.Opinions = []policy.Opinion{trackOf(samples, check.Monitor).Opinion(check)}
 

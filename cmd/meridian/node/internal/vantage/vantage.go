@@ -15,7 +15,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/probes"
@@ -97,13 +96,11 @@ func (v *Vantage) UpdateProbes() {
 // Standbys returns the unmonitored endpoints that the node may try in order to test its own network.
 func (v *Vantage) Standbys() []policy.Check { return v.workload.standbysFor(v.State()) }
 
-// OwnReport returns this node's current opinions, in a form that the nodes of a feature level can decode.
-func (v *Vantage) OwnReport(level int) policy.Report {
+// OwnReport returns this node's current opinions.
+func (v *Vantage) OwnReport() policy.Report {
 	r := v.Prober.Report()
 	r.Vantage = v.ID()
-	r.Roles = level >= feature.Roles
-	r.Failures = level >= feature.FailureRates
-	r.Lookups = level >= feature.Lookups
+	r.Roles, r.Failures, r.Lookups = true, true, true
 	if v.CutOff != nil {
 		v.Edge.withhold(r.Opinions)
 	}
