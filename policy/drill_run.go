@@ -143,7 +143,7 @@ type DrillCheck struct {
 	Text   string  `json:"text"`
 	Why    *Reason `json:"why,omitempty"` // from feature.Codes
 
-	Forecast *LoadForecast `json:"forecast,omitempty"` // of the capacity check; from feature.Forecasts
+	Forecast *LoadForecast `json:"forecast,omitempty"` // of the capacity check
 }
 
 // The values of DrillCheck.Result.
@@ -238,18 +238,17 @@ type EvacuationReport struct {
 	Nodes    []EvacuationNode    `json:"nodes,omitempty"`
 	Missing  []string            `json:"missing,omitempty"` // nodes that did not confirm the removal; with any, the times Published and Closed are unknown
 	Residual *EvacuationResidual `json:"residual,omitempty"`
-	Tail     *tail.Curve         `json:"tail,omitempty"`   // from feature.Tail
+	Tail     *tail.Curve         `json:"tail,omitempty"`
 	Checks   []DrillCheck        `json:"checks,omitempty"` // results of preflight and the safety rules
 	Steps    []DrillStepRun      `json:"steps,omitempty"`
 	Timeline []DrillNote         `json:"timeline,omitempty"`
 	Cut      bool                `json:"cut,omitempty"` // details were dropped to fit the size limit
 
-	// ServedThrough lists some of the other endpoints that services use and that have an address of the targets. It needs
-	// feature.Evidence.
+	// ServedThrough lists some of the other endpoints that services use and that have an address of the targets.
 	ServedThrough []string `json:"servedThrough,omitempty"`
 
 	// Summary says in sentences what a real failure did to clients, and Incidents holds the IDs of the incidents that it
-	// comes from. Both need feature.Incidents.
+	// comes from.
 	Summary   []string `json:"summary,omitempty"`
 	Incidents []string `json:"incidents,omitempty"`
 

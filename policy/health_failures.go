@@ -75,7 +75,7 @@ type FailureVerdict struct {
 	// all their destinations fail about as often.
 	Flaky bool `json:"flaky,omitempty"`
 	// Distant is true if the failures are timeouts at distant vantages, while a nearby one has none. It affects only
-	// advice. From feature.DistantTimeouts.
+	// advice.
 	Distant bool `json:"distant,omitempty"`
 
 	Began int64          `json:"began,omitempty"` // state clock when the incident began; relapses keep it

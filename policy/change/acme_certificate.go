@@ -76,7 +76,7 @@ type FinishCertificate struct {
 	Chain   [][]byte `json:"chain,omitempty"`
 	Sealed  []byte   `json:"sealed,omitempty"`
 	Expires int64    `json:"expires,omitempty"`
-	// RetryAfter is how long the CA asked to wait after a failure. It needs feature.Backoff.
+	// RetryAfter is how long the CA asked to wait after a failure. It is ignored below feature.Backoff.
 	RetryAfter time.Duration `json:"retryAfter,omitempty"`
 }
 

@@ -36,7 +36,6 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 	rule.legacyRoles = s.Feature < feature.Failover
 	rule.legacyPrimaries = s.Feature < feature.MultiPrimary
 	rule.legacyDonors = s.Feature < feature.Donors
-	rule.legacyTimeouts = s.Feature < feature.DistantTimeouts
 	rule.legacyRates = s.Feature < feature.ServerRates
 	box := newBallotBox(rule, checks, reports)
 	var edges []policy.VerdictChange

@@ -126,7 +126,7 @@ func (b *ballotBox) markUnreliable(f *policy.FailureVerdict, check int, now int6
 	if f.Distant { // latencies and causes vary from probe to probe, and would fill the log
 		f.Distant = b.anyHolds(check, hasLowRate)
 	} else {
-		f.Distant = !b.rule.legacyTimeouts && b.failsOnlyAfar(check) && b.failsByTimeouts(check)
+		f.Distant = b.failsOnlyAfar(check) && b.failsByTimeouts(check)
 	}
 }
 

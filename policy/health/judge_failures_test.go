@@ -91,18 +91,16 @@ func TestFlakyEndpointsCountForDownWhen(t *testing.T) {
 
 func TestAdviceForTimeoutsFromAfar(t *testing.T) {
 	for name, c := range map[string]struct {
-		level   int
 		cause   monitor.Cause
 		latency uint32 // at the vantage that sees no failures
 		want    string
 	}{
-		"timeouts from afar":  {feature.DistantTimeouts, monitor.CauseTimeout, 2, "lengthen the timeout"},
-		"errors from afar":    {feature.DistantTimeouts, monitor.CauseStatus, 2, "set maxFailureRate"},
-		"all are equally far": {feature.DistantTimeouts, monitor.CauseTimeout, 400, "set maxFailureRate"},
-		"an older level":      {feature.DistantTimeouts - 1, monitor.CauseTimeout, 2, "set maxFailureRate"},
+		"timeouts from afar":  {monitor.CauseTimeout, 2, "lengthen the timeout"},
+		"errors from afar":    {monitor.CauseStatus, 2, "set maxFailureRate"},
+		"all are equally far": {monitor.CauseTimeout, 400, "set maxFailureRate"},
 	} {
 		s, checks, reports, rule := uniformCluster(1, policy.Up)
-		s.Feature = c.level
+		s.Feature = feature.Latest
 
 		setFailureOpinions(reports[:1], policy.Reliable, 0)
 		reports[0].Opinions[0].Cause = monitor.CauseNone

@@ -62,7 +62,6 @@ type Rule struct {
 	legacyRoles     bool // the cluster is below feature.Failover
 	legacyPrimaries bool // the cluster is below feature.MultiPrimary
 	legacyDonors    bool // the cluster is below feature.Donors
-	legacyTimeouts  bool // the cluster is below feature.DistantTimeouts
 	reduced         bool // some agents are left out of the count; set by ballotBox
 }
 

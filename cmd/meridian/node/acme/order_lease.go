@@ -12,7 +12,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 const orderTimeout = 10 * time.Minute
@@ -53,9 +52,7 @@ func (m *Manager) renew(ctx context.Context, replaces int64) error {
 	if wait := retryAfter(failure); wait > 0 {
 		m.notBefore = m.node.Clock.Now(m.node.State()) + int64(wait)
 		failure = fmt.Errorf("the CA asks to wait until %s: %w", time.Now().Add(wait).UTC().Format(time.RFC3339), failure)
-		if m.node.State().Feature >= feature.Backoff {
-			finish.RetryAfter = wait
-		}
+		finish.RetryAfter = wait
 	}
 
 	_, err = m.propose(ctx, finish)

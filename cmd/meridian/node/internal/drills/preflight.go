@@ -143,9 +143,5 @@ func checkCapacity(s *policy.State, f *capacity.Forecast) policy.DrillCheck {
 		out = noCapacityCheck
 		out.Forecast = loads
 	}
-
-	if s.Feature < feature.Forecasts { // older nodes would drop it from the state
-		out.Forecast = nil
-	}
 	return out
 }

@@ -137,7 +137,7 @@ func (d *Runner) addResidualTraffic(ctx context.Context, v policy.EvacuationRepo
 	}
 
 	found := d.env.residual(ctx, endpoints, v.At.Closed, v.At.Restored)
-	if len(found.Items) == 0 && (!found.Measured || d.State().Feature < feature.Failover) {
+	if len(found.Items) == 0 && !found.Measured {
 		return v
 	}
 

@@ -11,7 +11,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
@@ -183,17 +182,13 @@ func twinsOf(s *policy.State, targets, endpoints []string) policy.Twins {
 // addTail adds to a report how the traffic at its endpoints left.
 func (d *Runner) addTail(ctx context.Context, v policy.EvacuationReport, endpoints []string) policy.EvacuationReport {
 	s := d.State()
-	if s.Feature < feature.Tail || v.At.Decided == 0 || len(endpoints) == 0 {
+	if v.At.Decided == 0 || len(endpoints) == 0 {
 		return v
 	}
 
 	twins := twinsOf(s, v.Targets, endpoints)
 	c := d.measure(ctx, s, drill.ReportTailQuery(s, &v, endpoints), twins)
-	switch {
-	case c == nil:
-	case s.Feature < feature.Evidence: // older nodes would drop the rows, and so store another report
-		c.Rows = nil
-	default:
+	if c != nil {
 		v.ServedThrough = twins.InUse[:min(len(twins.InUse), maxReportTwins)]
 	}
 	return drill.AddTail(v, c)

@@ -9,7 +9,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // A reporter makes the failover report of an incident.
@@ -229,16 +228,9 @@ func (a *reporter) addNodes(s *policy.State, f *drill.Failover, w *wave, d *poli
 	}
 }
 
-// explain returns a report with the incident's title and its unreported outages. From feature.Incidents on, it also
-// adds the incident's ID and summary, which older nodes would drop.
-func (a *reporter) explain(s *policy.State, v policy.EvacuationReport) policy.EvacuationReport {
-	told := a.render()
-	add := drill.Account{Title: cmp.Or(a.later, a.account).title()}
-	if s.Feature >= feature.Incidents {
-		add.Incidents = []string{a.id}
-		add.Summary = told.Summary
-	}
-
+// explain returns a report with the incident's ID, title and summary, and its unreported outages.
+func (a *reporter) explain(v policy.EvacuationReport) policy.EvacuationReport {
+	add := drill.Account{Title: cmp.Or(a.later, a.account).title(), Incidents: []string{a.id}, Summary: a.render().Summary}
 	for _, p := range shorten(phasesOf(a.unreported, gatherGap, withoutDetails)) {
 		note := policy.DrillNote{At: p.From, Phase: drill.CodeOutage, Text: stateText(p.Services, p.State)}
 		add.Outages = append(add.Outages, note)

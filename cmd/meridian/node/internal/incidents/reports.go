@@ -100,7 +100,7 @@ func (r *Recorder) reports(d *policy.Departures) (due []policy.EvacuationReport,
 			v.ID = fmt.Sprint("f", index)
 		}
 		taken[v.ID] = true
-		due = append(due, a.explain(s, *v))
+		due = append(due, a.explain(*v))
 	}
 
 	return due, pending
@@ -146,8 +146,8 @@ func (in *incident) lastChange() (last int64) {
 }
 
 // reportsIn returns the incident's reports in a state. The incident's ID is not enough to find them: a report may have
-// an ID that the incident had when fewer periods were known, and below feature.Incidents it has none. So reports are
-// also matched by their times, and must share a pool or service with the incident.
+// an ID that the incident had when fewer periods were known, or none if an earlier release wrote it. So reports are also
+// matched by their times, and must share a pool or service with the incident.
 func (a *account) reportsIn(s *policy.State) (list []*policy.EvacuationReport) {
 	ids := map[string]bool{a.id: true}
 	places := map[string]bool{}
@@ -198,7 +198,7 @@ func (r *Recorder) Explain(v policy.EvacuationReport) (explained policy.Evacuati
 				notes := drill.FailureNotes{First: map[int64]int64{v.At.Decided: in.failures[at].First}}
 				notes.AddFirstFailure(&v)
 			}
-			return (&reporter{account: r.account(st, in)}).explain(r.State(), v)
+			return (&reporter{account: r.account(st, in)}).explain(v)
 		}
 	}
 	return explained

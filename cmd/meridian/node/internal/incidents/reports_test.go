@@ -10,43 +10,35 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 func TestFailoverThatBecomesAnOutageKeepsItsTimings(t *testing.T) {
-	for _, level := range []int{feature.Incidents - 1, feature.Incidents} {
-		simulate(t, stateOf(t, document), func(w *world) {
-			w.edit(func(s *policy.State) { s.Feature = level })
-			w.set(policy.Down, "a/x", "a/z")
-			w.pass(20)
-			w.wantIncidents(unfiltered, 1,
-				"Servers x (192.0.2.11) and z (192.0.2.12) went down; clients of www.example.com went to pool b",
-				"connection refused", "had not ended")
+	simulate(t, stateOf(t, document), func(w *world) {
+		w.set(policy.Down, "a/x", "a/z")
+		w.pass(20)
+		w.wantIncidents(unfiltered, 1,
+			"Servers x (192.0.2.11) and z (192.0.2.12) went down; clients of www.example.com went to pool b",
+			"connection refused", "had not ended")
 
-			w.set(policy.Down, "b/x", "c/x")
-			w.pass(30)
-			w.wantReports(0)
-			w.set(policy.Up, servers...)
-			w.pass(5)
-			w.wantSpent(www, spent{up: 15, fallback: 20, down: 30})
+		w.set(policy.Down, "b/x", "c/x")
+		w.pass(30)
+		w.wantReports(0)
+		w.set(policy.Up, servers...)
+		w.pass(5)
+		w.wantSpent(www, spent{up: 15, fallback: 20, down: 30})
 
-			v := w.wantReports(1)
-			w.wantReports(0)
-			w.wantText(drill.Markdown(v), "# www.example.com was down: servers x")
+		v := w.wantReports(1)
+		w.wantReports(0)
+		w.wantText(drill.Markdown(v), "# www.example.com was down: servers x")
 
-			total := drill.OutageOf(v).Total
-			if v.Reached != 0 || total == nil || *total != (detection+11)*time.Second {
-				w.Errorf("level %d: want the timings of the failover, but no recovery time: %+v", level, v)
-			}
+		total := drill.OutageOf(v).Total
+		if v.Reached != 0 || total == nil || *total != (detection+11)*time.Second {
+			w.Errorf("want the timings of the failover, but no recovery time: %+v", v)
+		}
 
-			if level == feature.Incidents {
-				w.wantText(drill.Markdown(v), "was down for 30s: clients had nowhere to go", "lasted 50s")
-			} else if v.Summary != nil || v.Incidents != nil {
-				w.Errorf("the report has fields that older nodes would drop: %+v", v)
-			}
-		})
-	}
+		w.wantText(drill.Markdown(v), "was down for 30s: clients had nowhere to go", "lasted 50s")
+	})
 }
 
 func TestOutageWithoutFailoverIsReportedOnce(t *testing.T) {

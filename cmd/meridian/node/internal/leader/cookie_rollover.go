@@ -9,7 +9,6 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // The schedule for rolling the DNS cookie key.
@@ -38,7 +37,7 @@ type CookieRoller struct {
 func (r *CookieRoller) Roll(ctx context.Context) {
 	s := r.State()
 	c, now := s.Cluster.Cookies, r.Clock()
-	if s.Cluster.ID == "" || s.Feature < feature.Cookies || (c != nil && now < c.Due) {
+	if s.Cluster.ID == "" || (c != nil && now < c.Due) {
 		return
 	}
 

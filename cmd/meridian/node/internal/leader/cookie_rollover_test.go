@@ -12,7 +12,6 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // cookieCluster encodes and applies a leader's proposals as Raft would, and keeps the encoded log.
@@ -49,7 +48,7 @@ func (f *cookieCluster) propose(_ context.Context, c change.Change) (policy.Outc
 
 func newCookieCluster(t *testing.T) *cookieCluster {
 	f := &cookieCluster{t: t, state: policy.NewState(), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()}
-	f.state.Cluster.ID, f.state.Feature = "c", feature.Cookies
+	f.state.Cluster.ID = "c"
 	return f
 }
 
@@ -128,16 +127,6 @@ func TestCookieRollover(t *testing.T) {
 			t.Fatalf("step %d is %s: %v", i+1, step, f.steps)
 		}
 		want = map[policy.CookieStep]policy.CookieStep{policy.CookieLearn: policy.CookieSign, policy.CookieSign: policy.CookieForget, policy.CookieForget: policy.CookieLearn}[want]
-	}
-}
-
-// Nodes of an earlier release could not apply the change.
-func TestCookiesWaitForFeature(t *testing.T) {
-	f := newCookieCluster(t)
-	f.state.Feature = feature.Cookies - 1
-	f.leader(datadir.WithKey(datadir.RandomBytes(32))).Roll(t.Context())
-	if len(f.steps) > 0 {
-		t.Errorf("steps %v at feature level %d", f.steps, f.state.Feature)
 	}
 }
 

@@ -55,11 +55,7 @@ func (svc *Service) Run(ctx context.Context) error {
 	timing.RunSteps(ctx, []timing.Step{
 		{Interval: time.Second, Do: svc.endHeard},
 		{Interval: pollInterval, Do: svc.endAnswering},
-		{Interval: pollInterval, Do: func(ctx context.Context) {
-			if svc.State().Feature >= feature.Witnesses {
-				svc.survey(ctx)
-			}
-		}},
+		{Interval: pollInterval, Do: func(ctx context.Context) { svc.survey(ctx) }},
 	})
 	return nil
 }
