@@ -29,7 +29,7 @@ func TestPageIsUpdatedWhenClientsReturnToABrokenRegion(t *testing.T) {
 
 		s.halfBreak("us0", "us1")
 		if election {
-			s.elect(s.sender.pager.Records(nil, s.state.Feature))
+			s.elect(s.sender.pager.Records(nil))
 		}
 		s.wait(9, "~region/us")
 		s.says("region/us", "is unreliable", "Some clients of app0.example.com, app1.example.com get failing servers")
@@ -37,7 +37,7 @@ func TestPageIsUpdatedWhenClientsReturnToABrokenRegion(t *testing.T) {
 			t.Errorf("got the page %q, want no word of a failover", text)
 		}
 
-		s.elect(s.sender.pager.Records(nil, s.state.Feature))
+		s.elect(s.sender.pager.Records(nil))
 		s.wait(100)
 	}
 }

@@ -110,11 +110,12 @@ func (w *worker) ownServices(services []string) (own []string) {
 func (w *worker) record(ctx context.Context, sending []notification.Notice) {
 	s := w.n.cfg.State()
 	recorded, _ := s.Incidents.Get(w.receiver.Name)
-	records := w.pager.Records(sending, s.Feature)
+	records := w.pager.Records(sending)
 	if w.receiver.PagerDuty != nil && len(sending) == 0 {
 		w.keepResolutions(records)
 	}
 
+	// Below feature.Pages, a leader of release 0.9.0 would never delete the records of other receivers.
 	expected := w.receiver.PagerDuty != nil || s.Feature >= feature.Pages
 	if expected && ctx.Err() == nil && !slices.Equal(records, recorded) {
 		_ = w.n.cfg.Incidents(ctx, w.receiver.Name, records)

@@ -55,7 +55,7 @@ type rota struct {
 
 func app(i int) string { return fmt.Sprintf("app%d.example.com", i) }
 
-func newRota(t *testing.T, level int, routes map[string]notification.Route) *rota {
+func newRota(t *testing.T, routes map[string]notification.Route) *rota {
 	delays, first, longest := pageTiming, initialBackoff, maxBackoff
 	pageTiming, initialBackoff, maxBackoff = paging.DefaultTiming, time.Second, time.Minute
 	t.Cleanup(func() { pageTiming, initialBackoff, maxBackoff = delays, first, longest })
@@ -63,7 +63,7 @@ func newRota(t *testing.T, level int, routes map[string]notification.Route) *rot
 	r := &rota{shift: newShift(t, 3, notification.Route{}), desks: map[string]*desk{}}
 	time.Sleep(time.Until(r.now()))
 	r.change(func(s *policy.State) {
-		s.Feature = level
+		s.Feature = feature.Latest
 		for name, route := range routes {
 			// The leader may not connect to this address, so it has each request relayed.
 			spec := notification.Receiver{Name: name, Route: &route, PagerDuty: &notification.PagerDutyReceiver{URL: "http://127.0.0.1:9"}}
@@ -126,7 +126,7 @@ func (r *rota) receive(ctx context.Context, req RelayRequest) (RelayReply, error
 	case d.code == 0 && d.lossy:
 	case e.Action == "resolve":
 		delete(d.open, key)
-	case d.open[key].Severity == notification.Warning && e.Payload.Severity == notification.Critical && r.state.Feature >= feature.Receipts:
+	case d.open[key].Severity == notification.Warning && e.Payload.Severity == notification.Critical:
 		r.Errorf("%s: got a critical page under the key of the warning %s, want a new key", req.Receiver, key)
 	default:
 		d.open[key] = e.Payload
@@ -228,8 +228,7 @@ func (r *rota) settle() {
 					}
 				}
 
-				// Without receipts, a new leader cannot tell which services an open page has named.
-				if !covered && (service == "" || r.state.Feature >= feature.Receipts) {
+				if !covered {
 					r.Errorf("%s: got the pages %v, want one for the %s %s %s", name, d.open, v.Severity, v.Key, service)
 				}
 			}
@@ -245,14 +244,14 @@ func TestPagesFollowRandomProblems(t *testing.T) {
 	routes := map[string]notification.Route{"all": {}, "critical": onlyCritical, "team": {Services: []dnszone.Name{dnszone.MustName(app(1))}}}
 	seeds := *pageSeeds
 	if testing.Short() {
-		seeds = min(seeds, 3) // enough to try each feature level
+		seeds = min(seeds, 3)
 	}
 
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				random := rand.New(rand.NewPCG(uint64(seed), 0))
-				r := newRota(t, []int{feature.Latest, feature.Latest, feature.Pages}[seed%3], routes)
+				r := newRota(t, routes)
 				for range 40 {
 					r.disturb(random)
 					r.run([]int{1, 3, 10, 10, 65}[random.IntN(5)])

@@ -208,7 +208,7 @@ func TestRemainsOfAFailureKeepItsPage(t *testing.T) {
 	s.set(policy.Up, "us", 0, 11)
 	s.wait(100)
 
-	s.elect(s.sender.pager.Records(nil, s.state.Feature))
+	s.elect(s.sender.pager.Records(nil))
 	s.wait(100)
 
 	s.set(policy.Down, "us", 0, 11)
@@ -235,12 +235,12 @@ func TestElectionNeitherDelaysNorLosesAPage(t *testing.T) {
 	s := newShift(t, 2, onlyCritical)
 	s.set(policy.Down, "us", 0, 1)
 	s.wait(6)
-	s.elect(s.sender.pager.Records(nil, s.state.Feature))
+	s.elect(s.sender.pager.Records(nil))
 	s.wait(3, "+pool/us0")
 
 	s.set(policy.Down, "eu ap", 0, 1) // it is over before anybody can send it
 	s.set(policy.Up, "eu ap", 0, 1)
-	s.elect(s.sender.pager.Records(nil, s.state.Feature))
+	s.elect(s.sender.pager.Records(nil))
 	s.wait(70, "+service/app0.example.com", "-service/app0.example.com")
 }
 
@@ -284,7 +284,7 @@ func TestDrainKeepsAPageButOpensNone(t *testing.T) {
 	s.change(liftUS)
 	s.wait(9, "+region/us")
 	s.change(drainUS)
-	s.elect(s.sender.pager.Records(nil, s.state.Feature))
+	s.elect(s.sender.pager.Records(nil))
 	s.wait(100)
 	s.set(policy.Up, "us", 0, 2)
 	s.wait(61, "-region/us")
@@ -324,7 +324,7 @@ func TestRefusedPageIsSentAgainByTheNextWorker(t *testing.T) {
 	s.wait(20)
 
 	s.reply = attempt{}
-	s.elect(s.sender.pager.Records(nil, s.state.Feature))
+	s.elect(s.sender.pager.Records(nil))
 	s.wait(100, "+region/us")
 }
 
@@ -491,7 +491,7 @@ func TestManyCausesShareAPage(t *testing.T) {
 		t.Errorf("want 20 pages and one for the rest, got %q", got)
 	}
 
-	s.elect(s.sender.pager.Records(nil, s.state.Feature))
+	s.elect(s.sender.pager.Records(nil))
 	s.wait(100)
 	dispute(false)
 	if s.pass(61); len(s.open) > 0 {
@@ -514,7 +514,7 @@ func TestRelapseAfterAnElectionHidesNoWorseNews(t *testing.T) {
 			s.set(policy.Up, c.regions, 0, 1)
 			s.wait(10)
 
-			s.elect(s.sender.pager.Records(nil, s.state.Feature))
+			s.elect(s.sender.pager.Records(nil))
 			s.wait(calm)
 			s.set(policy.Down, c.regions, 0, 12)
 			s.wait(c.delay, c.second)

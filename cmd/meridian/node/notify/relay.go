@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -34,7 +33,7 @@ func (n *Notifier) sendOrRelay(ctx context.Context, r *notification.Receiver, m 
 		return a
 	}
 
-	req, err := n.relayRequest(r, m)
+	req, err := relayRequest(r, m)
 	if err != nil {
 		return a
 	}
@@ -51,11 +50,11 @@ func (n *Notifier) sendOrRelay(ctx context.Context, r *notification.Receiver, m 
 	return a
 }
 
-// relayRequest returns the request that relays a message. It has no routing key, unless an older node may need that: calls
-// are compressed, so their size would reveal how much of the key the users' text repeats.
-func (n *Notifier) relayRequest(r *notification.Receiver, m message) (req RelayRequest, err error) {
+// relayRequest returns the request that relays a message. It has no routing key: calls are compressed, so their size would
+// reveal how much of the key the users' text repeats.
+func relayRequest(r *notification.Receiver, m message) (req RelayRequest, err error) {
 	req = RelayRequest{Receiver: r.Name, ID: m.header.Get("X-Meridian-Id"), Body: m.body}
-	if r.PagerDuty != nil && n.cfg.State().Feature >= feature.RelayedKeys {
+	if r.PagerDuty != nil {
 		req.Body, err = withRoutingKey(m.body, "")
 	}
 	return req, err

@@ -8,35 +8,28 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
-	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 func TestRelayAddsTheRoutingKey(t *testing.T) {
-	for level, wantKey := range map[int]bool{feature.RelayedKeys - 1: true, feature.RelayedKeys: false} {
-		duty, w := newPagerDutyCluster(t, 1)
-		leader, other := w.addNotifier(), w.addNotifier()
-		state := leader.cfg.State().Clone()
-		state.Feature = level
-		leader.cfg.State = func() *policy.State { return state }
-		leader.cfg.Check = func(netip.AddrPort) error { return errors.New("no route") }
-		leader.cfg.Relay = func(ctx context.Context, req RelayRequest) (RelayReply, error) {
-			if got := bytes.Contains(req.Body, []byte("k3y")); got != wantKey {
-				t.Errorf("level %d: got %s, want the key in it: %v", level, req.Body, wantKey)
-			}
-			return other.Relay(ctx, req)
+	duty, w := newPagerDutyCluster(t, 1)
+	leader, other := w.addNotifier(), w.addNotifier()
+	leader.cfg.Check = func(netip.AddrPort) error { return errors.New("no route") }
+	leader.cfg.Relay = func(ctx context.Context, req RelayRequest) (RelayReply, error) {
+		if bytes.Contains(req.Body, []byte("k3y")) {
+			t.Errorf("got %s, want no key in it", req.Body)
 		}
+		return other.Relay(ctx, req)
+	}
 
-		receiver := &state.Receivers.Ref("duty").Spec
-		messages, err := leader.buildMessages(receiver, []notification.Notice{{Key: "pool/us", Text: "it is down", Severity: notification.Critical, Firing: true}})
-		if err != nil {
-			t.Fatal(err)
-		}
+	receiver := &leader.cfg.State().Receivers.Ref("duty").Spec
+	messages, err := leader.buildMessages(receiver, []notification.Notice{{Key: "pool/us", Text: "it is down", Severity: notification.Critical, Firing: true}})
+	if err != nil {
+		t.Fatal(err)
+	}
 
-		if a := leader.sendOrRelay(t.Context(), receiver, messages[0]); a.err != nil || len(duty.incidents()) != 1 {
-			t.Errorf("level %d: got the error %v and the incidents %q, want one incident", level, a.err, duty.incidents())
-		}
+	if a := leader.sendOrRelay(t.Context(), receiver, messages[0]); a.err != nil || len(duty.incidents()) != 1 {
+		t.Errorf("got the error %v and the incidents %q, want one incident", a.err, duty.incidents())
 	}
 }
 

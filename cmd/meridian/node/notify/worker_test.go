@@ -17,7 +17,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
@@ -41,7 +40,7 @@ func (s *shift) poll(p Problems) {
 
 func TestRefusedPagesAreRetriedSlowly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRota(t, feature.Latest, map[string]notification.Route{"duty": onlyCritical})
+		r := newRota(t, map[string]notification.Route{"duty": onlyCritical})
 		d := r.desks["duty"]
 		d.code = 400
 		r.polled = fullDisks("ns1")
@@ -82,16 +81,22 @@ func TestOnlyWhatMayHaveArrivedIsResolved(t *testing.T) {
 }
 
 func TestWarningThatTurnsCriticalTakesANewKey(t *testing.T) {
-	for _, level := range []int{feature.Pages, feature.Receipts} {
+	for _, receipts := range []bool{false, true} {
 		s := newShift(t, 2, notification.Route{Events: []string{"region", "pool"}})
-		s.change(func(state *policy.State) { state.Feature = level })
 		s.change(drainUS)
 		s.set(policy.Down, "us", 0, 2)
 		s.wait(100, "+region/us")
 
 		s.change(liftUS)
 		s.wait(100, "+region/us#2")
-		s.elect(s.sender.pager.Records(nil, level))
+
+		records := s.sender.pager.Records(nil)
+		if !receipts { // as release 0.6.0 stored them
+			for i := range records {
+				records[i], _, _ = strings.Cut(records[i], "\n{")
+			}
+		}
+		s.elect(records)
 		s.wait(100)
 
 		s.set(policy.Up, "us", 0, 2)
@@ -106,7 +111,7 @@ func TestReleasedRecordIsNeitherRepeatedNorResolved(t *testing.T) {
 
 	s.elect([]string{"alarm/disk\ncritical\nalarm/disk", "region/us\ncritical\nregion/us\npool/us0"})
 	s.wait(100)
-	s.elect(s.sender.pager.Records(nil, feature.Receipts))
+	s.elect(s.sender.pager.Records(nil))
 	s.wait(100)
 }
 
@@ -134,7 +139,7 @@ func TestAlarmIsSentForMoreButNotForLess(t *testing.T) {
 	s.poll(fullDisks("ns1"))
 	s.wait(100, "+alarm/disk")
 
-	s.elect(s.sender.pager.Records(nil, feature.Receipts))
+	s.elect(s.sender.pager.Records(nil))
 	s.poll(fullDisks("ns1", "ns2"))
 	s.wait(100, "~alarm/disk")
 	s.says("alarm/disk", "ns2: full")
@@ -257,7 +262,7 @@ func TestReceiverOfAnotherKindGetsTheOpenPage(t *testing.T) {
 
 	clear(s.open)
 	s.sender.receiver = &notification.Receiver{Route: &onlyCritical, PagerDuty: &notification.PagerDutyReceiver{}}
-	s.elect(s.sender.pager.Records(nil, feature.Receipts))
+	s.elect(s.sender.pager.Records(nil))
 	s.wait(20, "+region/us")
 }
 

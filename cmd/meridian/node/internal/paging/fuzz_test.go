@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -54,7 +53,7 @@ func FuzzPageRecords(f *testing.F) {
 				t.Errorf("resolved %q, want %q too", resolved, key)
 			}
 		}
-		if open := p.Records(nil, feature.Latest); len(open) > 0 {
+		if open := p.Records(nil); len(open) > 0 {
 			t.Errorf("got the open pages %q, want none", open)
 		}
 	})

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -15,8 +14,8 @@ import (
 // Its lines are the page's key, the page's severity, the keys of its problems with the subject first, and a receipt in
 // JSON.
 //
-// Below feature.Receipts there is no receipt, and the severity is empty if the page must be sent again. Below
-// feature.Pages, a record has only the key.
+// Earlier releases stored shorter records. Below feature.Receipts they have no receipt, and the severity is empty if the
+// page must be sent again. Below feature.Pages, they have only the key.
 
 // A receipt says what a receiver has accepted of a page, and at which destination. In a record, Accepted has at most
 // its severity if the lists are too long.
@@ -128,13 +127,13 @@ func (p *Pager) completeRecords(firing []Problem) {
 	}
 }
 
-// Records returns the sorted records to replicate, in the form of a feature level. There is one for each page that the
-// receiver may have, and for each page in sending. A page is recorded before it is sent, so that the next leader can
-// resolve it if this one stops in between.
-func (p *Pager) Records(sending []notification.Notice, level int) (records []string) {
+// Records returns the sorted records to replicate. There is one for each page that the receiver may have, and for each
+// page in sending. A page is recorded before it is sent, so that the next leader can resolve it if this one stops in
+// between.
+func (p *Pager) Records(sending []notification.Notice) (records []string) {
 	for key, pg := range p.pages {
 		if pg.mayHaveArrived || slices.ContainsFunc(sending, func(v notification.Notice) bool { return v.Key == key }) {
-			records = append(records, pg.record(level, maxRecorded/len(p.pages)))
+			records = append(records, pg.record(maxRecorded/len(p.pages)))
 		}
 	}
 
@@ -142,8 +141,8 @@ func (p *Pager) Records(sending []notification.Notice, level int) (records []str
 	return records
 }
 
-// record returns a page's record for a feature level. It lists the page's subject, and up to limit other problems.
-func (pg *page) record(level, limit int) string {
+// record returns a page's record. It lists the page's subject, and up to limit other problems.
+func (pg *page) record(limit int) string {
 	lines := []string{pg.key, pg.severity}
 	if pg.problems[pg.subject] != nil {
 		lines = append(lines, pg.subject)
@@ -157,21 +156,13 @@ func (pg *page) record(level, limit int) string {
 	// Without its lists, a receipt can only say that the receiver knows everything, by having a severity, or that the
 	// page must be sent again, by having none.
 	r := pg.receipt
-	if level < feature.Receipts || len(r.Accepted.Parts)+len(r.Accepted.Services) > limit {
+	if len(r.Accepted.Parts)+len(r.Accepted.Services) > limit {
 		r.Accepted = Extent{}
 		if pg.staleSince.IsZero() {
 			r.Accepted.Severity = pg.Accepted.Severity
 		}
 	}
 
-	switch {
-	case level < feature.Pages:
-		return pg.key
-	case level < feature.Receipts:
-		lines[1] = r.Accepted.Severity
-	default:
-		encoded, _ := json.Marshal(r) // strings always encode
-		lines = append(lines, string(encoded))
-	}
-	return strings.Join(lines, "\n")
+	encoded, _ := json.Marshal(r) // strings always encode
+	return strings.Join(append(lines, string(encoded)), "\n")
 }
