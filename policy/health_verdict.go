@@ -186,9 +186,6 @@ type VerdictChange struct {
 	Host string `json:"host,omitempty"`
 }
 
-// Edge gives an embedded [VerdictChange] the field name under which it was released. Use VerdictChange everywhere else.
-type Edge = VerdictChange
-
 // Health is an endpoint's health, combined from the verdicts on all its checks.
 type Health struct {
 	Status Status

@@ -34,9 +34,6 @@ type Alarms struct {
 	Coded    []Alarm  `json:"alarms,omitempty"`   // all of them, and the notes
 }
 
-// Amiss gives an embedded [Alarms] the field name under which it was released. Use Alarms everywhere else.
-type Amiss = Alarms
-
 // Raise adds an alarm.
 func (a *Alarms) Raise(alarm Alarm) {
 	a.Coded = append(a.Coded, alarm)

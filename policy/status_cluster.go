@@ -18,7 +18,7 @@ type ClusterStatus struct {
 	Commit   uint64            `json:"commit"`
 	Applied  uint64            `json:"applied"`
 	Problem  string            `json:"problem,omitempty"` // why Raft is not running or not applying
-	Amiss                      // this node's alarms, and those about other members
+	Alarms                     // this node's alarms, and those about other members
 	Spare    *FailureTolerance `json:"spare,omitempty"`
 	Notes    []string          `json:"notes,omitempty"` // risks that affect nothing yet
 	StateAge units.Duration    `json:"stateAge"`        // for how long this node has been behind, or without a leader
@@ -50,7 +50,7 @@ type MemberStatus struct {
 	Hash      string         `json:"hash,omitempty"` // state hash at Applied, for comparison (I-15)
 	LastHeard units.Duration `json:"lastHeard"`      // time since its last report
 	// The following fields are empty if the member has not replied.
-	Amiss                        // as reported by that member
+	Alarms                       // as reported by that member
 	Version     string           `json:"version,omitempty"` // of the binary it runs
 	Clock       *ClockDifference `json:"clock,omitempty"`   // nil for the responding node
 	Certificate *NodeCertificate `json:"certificate,omitempty"`

@@ -108,7 +108,7 @@ func (s *State) HealthOf(c *Check, now int64) CheckHealth {
 // VerdictView is a verdict as the API returns it.
 type VerdictView struct {
 	Verdict
-	Exact
+	ExactNumbers
 }
 
 // ExactNumbers repeats a verdict's 64-bit numbers as timestamps and strings, because JavaScript numbers are exact only up to
@@ -118,9 +118,6 @@ type ExactNumbers struct {
 	RevisionText string    `json:"revisionText"`
 	PenaltySetAt time.Time `json:"penaltySetAt,omitzero"`
 }
-
-// Exact gives an embedded [ExactNumbers] the field name under which it was released. Use ExactNumbers everywhere else.
-type Exact = ExactNumbers
 
 // exactNumbersOf returns a verdict's revision as text and its timestamps as times, which JSON clients read without
 // losing precision.
@@ -135,12 +132,12 @@ func exactNumbersOf(v Verdict) ExactNumbers {
 	return e
 }
 
-// WithExactNumbers returns a copy of list with the field Exact set, for the API.
+// WithExactNumbers returns a copy of list with the field ExactNumbers set, for the API.
 func WithExactNumbers(list []VerdictEvent) []VerdictEvent {
 	list = slices.Clone(list)
 	for i := range list {
 		e := exactNumbersOf(list[i].Verdict)
-		list[i].Exact = &e
+		list[i].ExactNumbers = &e
 	}
 	return list
 }
@@ -221,11 +218,11 @@ type ProbeResult struct {
 
 // VerdictEvent is a change of verdict with its time and log index, as it appears in events and in the history.
 type VerdictEvent struct {
-	Edge
-	Circuit string    `json:"circuit,omitempty"`
-	Index   uint64    `json:"index"` // log index of the change
-	At      time.Time `json:"at"`    // state clock of the change
-	*Exact            // set only in API responses, never stored
+	VerdictChange
+	Circuit       string    `json:"circuit,omitempty"`
+	Index         uint64    `json:"index"` // log index of the change
+	At            time.Time `json:"at"`    // state clock of the change
+	*ExactNumbers           // set only in API responses, never stored
 }
 
 // HistoryQuery requests an endpoint's health history for a period.

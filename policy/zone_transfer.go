@@ -185,9 +185,6 @@ type ZoneVersion struct {
 	SignedAt  int64    `json:"signedAt,omitempty"`  // Unix time at which transfers are signed; 0 for an unsigned zone
 }
 
-// Edition gives an embedded [ZoneVersion] the field name under which it was released. Use ZoneVersion everywhere else.
-type Edition = ZoneVersion
-
 // Transferred reports whether secondaries may fetch the zone. e may be nil.
 func (e *ZoneVersion) Transferred() bool { return e != nil && len(e.Transfers) > 0 }
 

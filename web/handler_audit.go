@@ -109,7 +109,7 @@ func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted entryFi
 			if before, ok := state.Audit.Get(auditlog.Key(r.Seq - 1)); ok {
 				prev = before.Hash
 			}
-			lines = append(lines, auditlog.Line{AuditRecord: r, Prev: prev, After: after})
+			lines = append(lines, auditlog.Line{Record: r, Prev: prev, After: after})
 		}
 		return true
 	})

@@ -156,10 +156,7 @@ func (r Record) Check(before string) (Entry, error) {
 
 // Line is one line of an audit export.
 type Line struct {
-	AuditRecord
+	Record
 	Prev  string                     `json:"prev"`            // the previous record's hash
 	After map[string]json.RawMessage `json:"after,omitempty"` // the objects' new values by Edit.ID, where known
 }
-
-// AuditRecord gives the field that Line embeds its released name.
-type AuditRecord = Record

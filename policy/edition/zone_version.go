@@ -86,7 +86,7 @@ func put(z *dnszone.Zone, name dnszone.Name, set dnszone.RRset) {
 
 // Version is a transferred zone or catalog at one serial.
 type Version struct {
-	policy.Edition
+	policy.ZoneVersion
 	state *policy.State
 }
 
@@ -110,7 +110,7 @@ func (v Version) static() *dnszone.Zone {
 // Records returns the zone's content before signing.
 func (v Version) Records() *dnszone.Zone {
 	if v.Catalog {
-		return catalog(v.state, &v.Edition)
+		return catalog(v.state, &v.ZoneVersion)
 	}
 	return TransferZone(v.state, v.static())
 }
@@ -118,7 +118,7 @@ func (v Version) Records() *dnszone.Zone {
 // SOA returns the SOA RRset of [Version.Records] without building the rest of the zone.
 func (v Version) SOA() dnszone.RRset {
 	if v.Catalog {
-		return *EmptyCatalog(&v.Edition).SOA()
+		return *EmptyCatalog(&v.ZoneVersion).SOA()
 	}
 	apex := dnszone.Owner{RRsets: v.state.ServedApex(v.static())}
 	return *apex.Find(dnszone.TypeSOA)

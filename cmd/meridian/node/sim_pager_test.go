@@ -150,13 +150,13 @@ func (j *simJudge) statusOf(v *simVantage) rpc.StatusReply {
 	reply.Reachable, reply.Applied, reply.Published = true, s.Index, v.publisher.ServedPosition()
 
 	if j.truth.Load().fullDisk == v {
-		alarm.NotFollowing.Raise(&reply.Amiss, "its disk is full")
+		alarm.NotFollowing.Raise(&reply.Alarms, "its disk is full")
 	}
 	if v.freshness.Behind() > 0 {
-		alarm.NodeBehind.Raise(&reply.Amiss, "it is behind")
+		alarm.NodeBehind.Raise(&reply.Alarms, "it is behind")
 	}
 	if !v.witness {
-		island.AddWriterAlarms(&reply.Amiss, s, v.publisher.LocalInputs().Writers)
+		island.AddWriterAlarms(&reply.Alarms, s, v.publisher.LocalInputs().Writers)
 	}
 	return reply
 }
@@ -184,8 +184,8 @@ func (j *simJudge) clusterStatus(v *simVantage) policy.ClusterStatus {
 	}
 
 	c.Spare = v.vantage.FailureTolerance(func(id string) bool { return j.connected(v, j.byName[id]) })
-	c.Amiss = alarms.ForPresentMembers(c, time.Now())
+	c.Alarms = alarms.ForPresentMembers(c, time.Now())
 	alarms.AddNameserverAlarms(&c, nil, withholding, time.Now())
-	split.AddAlarms(s, c.Leader, replies, &c.Amiss)
+	split.AddAlarms(s, c.Leader, replies, &c.Alarms)
 	return c
 }

@@ -149,16 +149,16 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 	a.port.Handle(peer.CallStatus, func(context.Context, string, []byte) ([]byte, error) {
 		now := time.Now()
 		st := policy.MemberStatus{Member: a.ownRecord(), Reachable: true, Version: a.opts.Version, Certificate: alarms.CertificateStatus(a.port.Identity(), now)}
-		alarms.AddCrashLoop(&st.Amiss, a.crashes)
-		a.configFile.AddAlarms(&st.Amiss)
+		alarms.AddCrashLoop(&st.Alarms, a.crashes)
+		a.configFile.AddAlarms(&st.Alarms)
 		stalls := a.stalls()
-		stalls.Add(&st.Amiss)
+		stalls.Add(&st.Alarms)
 
 		var expiring []policy.SeenCertificate
 		if stalls.Prober == nil { // it asks the prober
 			expiring = alarms.ExpiringForPeers(a.prober.Certificates(), now)
-			alarms.AddAbstention(&st.Amiss, a.references.Abstaining(), false)
-			vantage.AddOwnAlarms(&st.Amiss, a.prober, a.references)
+			alarms.AddAbstention(&st.Alarms, a.references.Abstaining(), false)
+			vantage.AddOwnAlarms(&st.Alarms, a.prober, a.references)
 		}
 		return json.Marshal(rpc.StatusReply{MemberStatus: st, At: now, Able: feature.Latest, Expiring: expiring})
 	})

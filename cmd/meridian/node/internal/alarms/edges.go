@@ -150,7 +150,7 @@ func addFewNameservers(c *policy.ClusterStatus, mute func(node string) bool) {
 	}
 
 	if edgeLost && (2*left < all || left < 2) {
-		alarm.FewNameservers.Raise(&c.Amiss, "only %d of the %d nameservers are left, and they take all queries; "+
+		alarm.FewNameservers.Raise(&c.Alarms, "only %d of the %d nameservers are left, and they take all queries; "+
 			"bring edges back, or run meridian cluster remove for those that are gone for good", left, all)
 	}
 }

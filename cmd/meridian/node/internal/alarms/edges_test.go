@@ -30,7 +30,7 @@ func clusterWithEdges(voters, edges, lost int) policy.ClusterStatus {
 
 // codesOf returns the severity and code of each alarm about the nameservers of c.
 func codesOf(c *policy.ClusterStatus, dns ...policy.Alarm) (list []string) {
-	AddMissingMembers(*c, "", &c.Amiss)
+	AddMissingMembers(*c, "", &c.Alarms)
 	AddNameserverAlarms(c, dns, nil, time.Now())
 	for _, a := range c.Coded {
 		list = append(list, fmt.Sprint(a.Severity, " ", a.Code))
@@ -74,11 +74,11 @@ func TestProblemsOfEdgesAreWarnings(t *testing.T) {
 
 func TestEdgesWithWrongAnswers(t *testing.T) {
 	c := clusterWithEdges(1, 5, 0)
-	alarm.FileBroken.Mild().Raise(&c.Members[1].Amiss, "this node uses its last good copy")
-	alarm.FileBroken.Raise(&c.Members[2].Amiss, alarm.WithoutPlaces)
-	alarm.ChangesLost.Raise(&c.Members[3].Amiss, "it gave up a drain")
-	alarm.ChangesLost.Raise(&c.Members[4].Amiss, "it gave up a drain")
-	alarm.JournalUnwritable.Raise(&c.Members[5].Amiss, "the disk is full")
+	alarm.FileBroken.Mild().Raise(&c.Members[1].Alarms, "this node uses its last good copy")
+	alarm.FileBroken.Raise(&c.Members[2].Alarms, alarm.WithoutPlaces)
+	alarm.ChangesLost.Raise(&c.Members[3].Alarms, "it gave up a drain")
+	alarm.ChangesLost.Raise(&c.Members[4].Alarms, "it gave up a drain")
+	alarm.JournalUnwritable.Raise(&c.Members[5].Alarms, "the disk is full")
 	AddNameserverAlarms(&c, nil, nil, time.Now())
 
 	var got []string

@@ -64,7 +64,7 @@ func (w *Watcher) watchProblems(ctx context.Context) {
 	}
 
 	c := w.Cluster(ctx)
-	alarms.AddMissingMembers(c, c.Leader, &c.Amiss)
+	alarms.AddMissingMembers(c, c.Leader, &c.Alarms)
 	a := assess.WithLogs(snap, w.Clock.Now(snap.State), w.Logs())
 	p := notify.Problems{Alarms: c.Coded, Findings: a.Detected(), Unreported: a.Unheard()}
 	for _, open := range w.Notifier.OpenProblems() {

@@ -233,14 +233,14 @@ func (svc *Service) withholding(replies []rpc.Reply[rpc.StatusReply]) (labels []
 // addAlarms adds the alarms and notes to a status that is otherwise complete.
 func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found survey, brief bool) {
 	if svc.Members.IsRemoved() { // the others refuse it, so it knows nothing about them
-		alarm.NodeRemoved.Raise(&c.Amiss, "%s: %s", c.Node, c.Problem)
+		alarm.NodeRemoved.Raise(&c.Alarms, "%s: %s", c.Node, c.Problem)
 		return
 	}
 
 	if brief {
-		c.Amiss = alarms.ForPresentMembers(*c, time.Now())
+		c.Alarms = alarms.ForPresentMembers(*c, time.Now())
 	} else {
-		c.Amiss = alarms.ForCluster(*c, c.OthersLeader, time.Now())
+		c.Alarms = alarms.ForCluster(*c, c.OthersLeader, time.Now())
 	}
 
 	c.Notes = slices.Concat(svc.Vantage.DissentNotes(), svc.Vantage.Checks(s).LossNotes(s), passphraseNotes(s, found.replies))
@@ -251,13 +251,13 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 	}
 
 	if c.Leader != "" && c.Spare.Vantages >= 0 { // otherwise there is an alarm already
-		svc.Vantage.AddFrozenAlarm(&c.Amiss)
-		svc.Vantage.AddStalledAlarms(s, &c.Amiss)
+		svc.Vantage.AddFrozenAlarm(&c.Alarms)
+		svc.Vantage.AddStalledAlarms(s, &c.Alarms)
 	}
 
 	if snap := svc.Publisher.Snapshot(); snap != nil && !brief {
-		alarms.PrependFindings(&c.Amiss, assess.WithLogs(snap, svc.Clock.Now(snap.State), svc.Logs()))
-		alarms.AddNameservers(s, &c.Amiss)
+		alarms.PrependFindings(&c.Alarms, assess.WithLogs(snap, svc.Clock.Now(snap.State), svc.Logs()))
+		alarms.AddNameservers(s, &c.Alarms)
 	}
 
 	var hashes []alarms.MemberHash
@@ -265,25 +265,25 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 		hashes = append(hashes, alarms.MemberHashOf(r.Member, r.Value))
 	}
 
-	alarms.AddHashMismatches(hashes, &c.Amiss)
+	alarms.AddHashMismatches(hashes, &c.Alarms)
 	var dns policy.Alarms
 	svc.DNSReach.AddAlarms(found.replies, &dns)
 	alarms.AddNameserverAlarms(c, dns.Coded, svc.withholding(found.replies), time.Now())
-	split.AddAlarms(s, c.Leader, found.replies, &c.Amiss)
-	pathmtu.AddAlarm(found.replies, svc.Peers.Silence, &c.Amiss)
-	svc.Members.AddSplitAlarms(&c.Amiss)
-	alarms.AddRekey(s, svc.Clock.Now(s), c.Members, &c.Amiss)
-	svc.Admission.AddAlarm(&c.Amiss)
-	alarms.AddSecondaryZones(s, &c.Amiss)
-	transfers.AddExpiredSignatures(s, svc.DNS.SigningTime(), &c.Amiss)
-	dnssec.AddAlarms(s, &c.Amiss)
+	split.AddAlarms(s, c.Leader, found.replies, &c.Alarms)
+	pathmtu.AddAlarm(found.replies, svc.Peers.Silence, &c.Alarms)
+	svc.Members.AddSplitAlarms(&c.Alarms)
+	alarms.AddRekey(s, svc.Clock.Now(s), c.Members, &c.Alarms)
+	svc.Admission.AddAlarm(&c.Alarms)
+	alarms.AddSecondaryZones(s, &c.Alarms)
+	transfers.AddExpiredSignatures(s, svc.DNS.SigningTime(), &c.Alarms)
+	dnssec.AddAlarms(s, &c.Alarms)
 
 	for _, text := range <-found.secondaries {
-		alarm.SecondaryServer.Raise(&c.Amiss, "%s", text)
+		alarm.SecondaryServer.Raise(&c.Alarms, "%s", text)
 	}
 
-	alarms.AddUnresolvedHostnames(s, &c.Amiss)
-	alarms.AddClusterClock(c.Members, svc.Members.ClockAhead(), &c.Amiss)
+	alarms.AddUnresolvedHostnames(s, &c.Alarms)
+	alarms.AddClusterClock(c.Members, svc.Members.ClockAhead(), &c.Alarms)
 	for _, a := range c.Coded {
 		if a.Severity == policy.SeverityNote {
 			c.Notes = append(slices.Clip(c.Notes), a.Text)

@@ -85,7 +85,7 @@ func (svc *Service) ownStatus() policy.MemberStatus {
 	return policy.MemberStatus{
 		Member: m, Reachable: true, Applied: s.Index, Published: at, Hash: fmt.Sprintf("%016x", s.Hash()),
 		Version: svc.Version, Certificate: alarms.CertificateStatus(svc.Port.Identity(), time.Now()),
-		Amiss: svc.localAlarms(time.Now()), Withheld: withheld[:min(len(withheld), maxWithheld)],
+		Alarms: svc.localAlarms(time.Now()), Withheld: withheld[:min(len(withheld), maxWithheld)],
 		Backups: svc.Backups.Status(),
 	}
 }
