@@ -12,6 +12,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
@@ -79,7 +80,7 @@ func TestAnswersMatchExplainedDistribution(t *testing.T) {
 	}
 
 	s := startServer(t, Config{Listen: []string{"127.0.0.1:0"}})
-	s.Publish(NewView(nil, compiled))
+	s.Publish(answer.NewView(nil, compiled))
 	conn, err := net.Dial("udp", s.Addrs()[0].String())
 	if err != nil {
 		t.Fatal(err)

@@ -54,7 +54,7 @@ func (s *Server) StartTap(every int) *Tap {
 }
 
 // observe passes the query that was just answered to the service meter, the census and the tap.
-func (w *worker) observe(v *View, response []byte) {
+func (w *worker) observe(v *answer.View, response []byte) {
 	if w.meter != nil {
 		for _, p := range w.responder.Picks() {
 			if o := &w.responder.Outcome; o.Truncated || o.Rcode == wire.ServFail {
@@ -75,7 +75,7 @@ func (w *worker) observe(v *View, response []byte) {
 }
 
 // put stores w's last query and its response in the next slot, or counts a drop if that slot is in use.
-func (t *Tap) put(w *worker, v *View, response []byte) {
+func (t *Tap) put(w *worker, v *answer.View, response []byte) {
 	slot := &t.slots[t.next.Add(1)%tapSlots]
 	if !slot.state.CompareAndSwap(slotEmpty, slotWriting) {
 		t.dropped.Add(1)

@@ -1,4 +1,4 @@
-// Package dnsserver serves DNS over UDP, TCP and TLS from a [View].
+// Package dnsserver serves DNS over UDP, TCP and TLS from an [answer.View].
 //
 // It owns the sockets and the path of a query, and must not know about Raft, probes or the API. [Listen] opens the
 // sockets, the node publishes views, package answer computes the responses, and package wire encodes them. The query

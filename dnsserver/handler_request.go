@@ -9,6 +9,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -23,7 +24,7 @@ type Request struct {
 	Client netip.Addr
 	TCP    bool                 // with or without TLS
 	TLS    *tls.ConnectionState // nil without TLS
-	View   *View                // current when the request arrived
+	View   *answer.View         // current when the request arrived
 
 	Key     dnszone.Name // name of the TSIG key that signed the request, or ""
 	MAC     []byte       // the TSIG signature's MAC

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
 
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -22,7 +23,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // viewAt returns a view at the given index, with the zone example.test parsed from a zone file.
-func viewAt(t testing.TB, zone string, index uint64) *View {
+func viewAt(t testing.TB, zone string, index uint64) *answer.View {
 	t.Helper()
 	state := policy.NewState()
 	state.Index = index
@@ -33,7 +34,7 @@ func viewAt(t testing.TB, zone string, index uint64) *View {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return NewView(nil, s)
+	return answer.NewView(nil, s)
 }
 
 // parseZone parses the zone file of example.test.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/dnsserver/limit"
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -22,8 +23,8 @@ const (
 type presigner struct {
 	server    *Server
 	budget    *limit.Budget
-	lastView  *View // the last view that was fully presigned
-	lastSweep int64 // signing time of the last sweep, in Unix seconds
+	lastView  *answer.View // the last view that was fully presigned
+	lastSweep int64        // signing time of the last sweep, in Unix seconds
 }
 
 // runPresigner runs the presigner periodically until ctx is done.
@@ -80,7 +81,7 @@ func (p *presigner) currentKeys(zone dnszone.Name) *sigcache.Keys { return p.ser
 
 // sweepPeriod returns the seconds between sweeps of the signature cache, and reports whether the view has any zone to
 // sign.
-func sweepPeriod(v *View) (seconds int64, signs bool) {
+func sweepPeriod(v *answer.View) (seconds int64, signs bool) {
 	period := maxSweepPeriod
 	for zone := range v.Signings {
 		period, signs = min(period, time.Duration(zone.Validity)/16), true

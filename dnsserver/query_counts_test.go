@@ -9,6 +9,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -18,7 +19,7 @@ import (
 const meteredService = "app.example.test"
 
 // meteredView returns a view with one service in the regions us and eu, and the given number of endpoints per answer.
-func meteredView(t testing.TB, answers int) *View {
+func meteredView(t testing.TB, answers int) *answer.View {
 	t.Helper()
 	state, zone := policy.NewState(), parseZone(t, exampleZone+"alias IN CNAME app\n")
 	state.Zones.Set(zone.Name.Key(), zone)
@@ -34,11 +35,11 @@ func meteredView(t testing.TB, answers int) *View {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return NewView(nil, snap)
+	return answer.NewView(nil, snap)
 }
 
 // queryFunc returns a function that makes w answer the same query on each call.
-func queryFunc(t testing.TB, w *worker, v *View, name string, typ uint16) func() []byte {
+func queryFunc(t testing.TB, w *worker, v *answer.View, name string, typ uint16) func() []byte {
 	t.Helper()
 	packet, err := query(name, typ).Pack()
 	if err != nil {
@@ -56,7 +57,7 @@ func TestServiceCountsMatchTheAnswers(t *testing.T) {
 	w.server.CountServices(single.Snapshot(), []int32{0})
 	want := map[string]uint64{}
 	regions := map[string]string{"192.0.2.1": "us", "192.0.2.2": "eu"}
-	for _, view := range []*View{single, double, single} { // queries see each view before the meter does
+	for _, view := range []*answer.View{single, double, single} { // queries see each view before the meter does
 		for range 20 {
 			for _, name := range []string{meteredService, "alias.example.test"} {
 				var m dns.Msg
@@ -95,7 +96,7 @@ func TestSignedAnswersAreCounted(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		s.Publish(NewView(nil, snap))
+		s.Publish(answer.NewView(nil, snap))
 		s.CountServices(snap, []int32{0})
 		client := dns.Client{Net: "tcp", Timeout: time.Minute}
 		if _, _, err := client.Exchange(new(dns.Msg).SetQuestion(meteredService+".", dns.TypeA).SetEdns0(1232, true), s.Addrs()[0].String()); err != nil {

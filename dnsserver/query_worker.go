@@ -81,7 +81,7 @@ func (w *worker) refresh() {
 
 // respond appends the response to a query to dst, after applying rate limits, and counts it. It returns dst unchanged
 // if there is no response. It recovers from panics, so a query can at worst lose its own response.
-func (w *worker) respond(v *View, dst, packet []byte, client netip.Addr) (out []byte) {
+func (w *worker) respond(v *answer.View, dst, packet []byte, client netip.Addr) (out []byte) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			out = dst

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/dnsserver/cookie"
 )
 
 // cookieQuery returns a query with a COOKIE option. If name is empty, the query has no question.
@@ -66,13 +68,13 @@ func TestSharedCookies(t *testing.T) {
 	own := a.fetchCookie(t, "127.0.0.1")
 	accepts(a, own, dns.RcodeSuccess)
 	accepts(b, own, dns.RcodeBadCookie)
-	before, after := CookieKey{1}, CookieKey{2}
-	a.SetCookieKeys(NewCookieKeys(before))
-	b.SetCookieKeys(NewCookieKeys(after, before))
+	before, after := cookie.Key{1}, cookie.Key{2}
+	a.SetCookieKeys(cookie.NewKeys(before))
+	b.SetCookieKeys(cookie.NewKeys(after, before))
 	accepts(a, own, dns.RcodeBadCookie)
 	accepts(b, a.fetchCookie(t, "127.0.0.1"), dns.RcodeSuccess)
 	accepts(a, b.fetchCookie(t, "127.0.0.1"), dns.RcodeBadCookie) // a lacks b's signing key, so keys must be distributed before they sign
-	a.SetCookieKeys(NewCookieKeys(before, after))
+	a.SetCookieKeys(cookie.NewKeys(before, after))
 	accepts(a, b.fetchCookie(t, "127.0.0.1"), dns.RcodeSuccess)
 	eventually(t, "good cookies are counted", func() bool { return a.metric(t, "meridian_dns_cookies_verified_total", "") == 4 })
 }

@@ -18,15 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/cookie"
 	"github.com/meridian-gtm/meridian/dnsserver/limit"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
-
-// View holds everything needed to answer a query: a snapshot and its packed answers.
-type View = answer.View
-
-// NewView returns the view for serving a snapshot. It reuses the packed answers of services that have not changed since
-// prev, which may be nil.
-func NewView(prev *View, s *snapshot.Snapshot) *View { return answer.NewView(prev, s) }
 
 // Server answers DNS queries on a set of sockets, from the last published view.
 type Server struct {
@@ -100,30 +92,19 @@ func New(config Config, sockets *Sockets, log *slog.Logger, reg prometheus.Regis
 // Publish makes v the view that queries are answered from, and reports whether it did: it ignores a view whose position
 // is not later than the current one's (I-02). left is closed once no worker uses an earlier view, and no TCP response
 // from one is still being written.
-func (s *Server) Publish(v *View) (left <-chan struct{}, ok bool) { return s.views.publish(v) }
+func (s *Server) Publish(v *answer.View) (left <-chan struct{}, ok bool) { return s.views.publish(v) }
 
 // LastServed calls yield for each endpoint of a service that v has included in an answer, with the time of the last such
 // answer, to about a millisecond. The times are final once every worker has left v; see [Server.Publish].
-func (s *Server) LastServed(v *View, service int32, yield func(endpoint string, at time.Time)) {
+func (s *Server) LastServed(v *answer.View, service int32, yield func(endpoint string, at time.Time)) {
 	v.LastServed(service, func(endpoint string, at int64) { yield(endpoint, s.epoch.Add(time.Duration(at))) })
-}
-
-// CookieKey is a server secret for DNS cookies.
-type CookieKey = cookie.Key
-
-// CookieKeys holds the secrets with which a server issues and verifies DNS cookies.
-type CookieKeys = cookie.Keys
-
-// NewCookieKeys returns a key set that issues cookies with sign, and accepts cookies from any of the keys.
-func NewCookieKeys(sign CookieKey, verify ...CookieKey) *CookieKeys {
-	return cookie.NewKeys(sign, verify...)
 }
 
 // SetCookieKeys replaces the server's initial random cookie key. Servers with the same keys accept each other's cookies
 // (RFC 9018 section 5).
-func (s *Server) SetCookieKeys(k *CookieKeys) { s.cookies.Store(k) }
+func (s *Server) SetCookieKeys(k *cookie.Keys) { s.cookies.Store(k) }
 
-func randomCookieKey() (k CookieKey) {
+func randomCookieKey() (k cookie.Key) {
 	rand.Read(k[:]) // never fails (crypto/rand, Go 1.24)
 	return k
 }
@@ -136,7 +117,7 @@ func (s *Server) SetSilent(silent bool) { s.silent.Store(silent) }
 func (s *Server) SetWithheld(withheld bool) { s.withheld.Store(withheld) }
 
 // View returns the current view, or nil before the first is published.
-func (s *Server) View() *View { return s.views.current.Load() }
+func (s *Server) View() *answer.View { return s.views.current.Load() }
 
 // Addrs returns the addresses served over UDP and TCP.
 func (s *Server) Addrs() []net.Addr { return s.sockets.Addrs() }

@@ -98,9 +98,6 @@ func (s *Server) CheckSigning() (problem error) {
 	return problem
 }
 
-// CanSign is [Server.CheckSigning] under the name by which key rollovers call it.
-func (s *Server) CanSign() (problem error) { return s.CheckSigning() }
-
 // limitSignedBytes returns out, a signed response that exceeds the amplification factor, or a truncated response if the
 // client's network has used up its bytes per second.
 func (w *worker) limitSignedBytes(dst, out []byte) []byte {

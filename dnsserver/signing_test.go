@@ -10,6 +10,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -43,7 +44,7 @@ func serveSignedZone(t *testing.T, config Config, denial zonesign.Denial) *testS
 
 	s := startServer(t, config)
 	s.SetSigningTime(time.Unix(1_800_000_000, 0)) // so that no renewal falls into a test
-	s.Publish(NewView(nil, compiled))
+	s.Publish(answer.NewView(nil, compiled))
 	return s
 }
 
@@ -138,7 +139,7 @@ func TestServerThatCannotSign(t *testing.T) {
 		t.Errorf("without DO:\n%v", m)
 	}
 	if err := s.CheckSigning(); err == nil || !strings.Contains(err.Error(), "example.test for DNSSEC signing: no cluster key") {
-		t.Errorf("CanSign: %v", err)
+		t.Errorf("CheckSigning: %v", err)
 	}
 	if n := s.metric(t, "meridian_dnssec_signing_failures_total", "key"); n != 2 {
 		t.Errorf("%v failures are counted", n)

@@ -54,7 +54,7 @@ type udpWorker struct {
 	slot         *viewSlot
 	counters     *counters
 	drainedStall int64 // the heartbeat before the last stall whose backlog was drained
-	view         *View
+	view         *answer.View
 	buffers      *udpBatch
 	batch        answer.Batch
 	controlLen   int // 0 unless the socket has a wildcard address

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -16,7 +17,7 @@ import (
 // therefore misses no worker. Workers take no lock. They signal on leaving only while a publisher is waiting
 // (draining).
 type viewTracker struct {
-	current   atomic.Pointer[View]
+	current   atomic.Pointer[answer.View]
 	draining  atomic.Bool
 	published atomic.Int64 // when current was published, in nanoseconds since epoch
 	epoch     time.Time    // origin of monotonic timestamps
@@ -31,7 +32,7 @@ type viewTracker struct {
 
 // viewSlot holds the view that one worker is using. It fills a cache line, to avoid false sharing.
 type viewSlot struct {
-	using atomic.Pointer[View]
+	using atomic.Pointer[answer.View]
 	_     [56]byte
 }
 
@@ -49,7 +50,7 @@ func (vs *viewTracker) init() {
 }
 
 // publish implements [Server.Publish].
-func (vs *viewTracker) publish(v *View) (<-chan struct{}, bool) {
+func (vs *viewTracker) publish(v *answer.View) (<-chan struct{}, bool) {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
 
@@ -90,7 +91,7 @@ func (vs *viewTracker) watchDrain() {
 // releaseWaiters releases the waiters whose earlier views are no longer in use, and reports whether none remain. The
 // caller must hold vs.mu.
 func (vs *viewTracker) releaseWaiters() bool {
-	var oldest *View
+	var oldest *answer.View
 	for s := range vs.slots {
 		if v := s.using.Load(); v != nil && (oldest == nil || v.Position().Before(oldest.Position())) {
 			oldest = v
@@ -130,7 +131,7 @@ func (vs *viewTracker) unregister(s *viewSlot) {
 }
 
 // enter returns the current view, and marks it as in use until leave is called.
-func (vs *viewTracker) enter(s *viewSlot) *View {
+func (vs *viewTracker) enter(s *viewSlot) *answer.View {
 	for {
 		v := vs.current.Load()
 		s.using.Store(v)

@@ -11,14 +11,15 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // emptyView returns a view of an empty state at position p.
-func emptyView(p policy.Position) *View {
-	return NewView(nil, &snapshot.Snapshot{Position: p, State: policy.NewState()})
+func emptyView(p policy.Position) *answer.View {
+	return answer.NewView(nil, &snapshot.Snapshot{Position: p, State: policy.NewState()})
 }
 
 func isClosed(c <-chan struct{}) bool {

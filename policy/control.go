@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -47,20 +48,20 @@ const (
 
 // Control is an override of steering for a target: a drain, a share, a force-up or a force-down.
 type Control struct {
-	ID        string  `json:"id"`
-	Target    string  `json:"target"` // in the syntax of ParseTarget
-	Action    Action  `json:"action"`
-	Reason    string  `json:"reason"`
-	Actor     string  `json:"actor"`
-	Person    Person  `json:"person,omitempty"`
-	CreatedAt int64   `json:"createdAt"`           // state clock, in nanoseconds; close to Unix time
-	StartsAt  int64   `json:"startsAt,omitempty"`  // state clock; 0 for immediately
-	ExpiresAt int64   `json:"expiresAt,omitempty"` // state clock; 0 for never
-	Phase     Phase   `json:"phase,omitempty"`
-	Problem   string  `json:"problem,omitempty"` // why it is refused, paused or returning
-	Why       *Reason `json:"why,omitempty"`     // from feature.Codes
-	Source    Source  `json:"source,omitempty"`
-	Drill     string  `json:"drill,omitempty"` // ID of the drill that created it
+	ID        string          `json:"id"`
+	Target    string          `json:"target"` // in the syntax of ParseTarget
+	Action    Action          `json:"action"`
+	Reason    string          `json:"reason"`
+	Actor     string          `json:"actor"`
+	Person    Person          `json:"person,omitempty"`
+	CreatedAt int64           `json:"createdAt"`           // state clock, in nanoseconds; close to Unix time
+	StartsAt  int64           `json:"startsAt,omitempty"`  // state clock; 0 for immediately
+	ExpiresAt int64           `json:"expiresAt,omitempty"` // state clock; 0 for never
+	Phase     Phase           `json:"phase,omitempty"`
+	Problem   string          `json:"problem,omitempty"` // why it is refused, paused or returning
+	Why       *message.Reason `json:"why,omitempty"`     // from feature.Codes
+	Source    Source          `json:"source,omitempty"`
+	Drill     string          `json:"drill,omitempty"` // ID of the drill that created it
 	// Override names the safety rules that the control was allowed to break.
 	Override []string `json:"override,omitempty"`
 	Share    int      `json:"share,omitempty"` // for the action Share: percentage of its usual clients that the target keeps

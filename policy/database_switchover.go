@@ -135,16 +135,16 @@ const (
 // Handover tracks a pool whose primary is drained, until another server is promoted or the drain is lifted. Writers
 // stay on the old primary meanwhile.
 type Handover struct {
-	From    string  `json:"from"`              // the drained primary
-	To      string  `json:"to,omitempty"`      // the server asked to take over
-	Control string  `json:"control"`           // ID of the drain
-	Phase   string  `json:"phase"`             // HandoverLowering, HandoverSwitching or HandoverWaiting
-	At      int64   `json:"at"`                // state clock at the start of the phase
-	Until   int64   `json:"until,omitempty"`   // deadline of the phase, by the state clock
-	Problem string  `json:"problem,omitempty"` // why no switchover happened
-	Why     *Reason `json:"why,omitempty"`     // from feature.Codes
-	Call    string  `json:"call,omitempty"`    // identifies the caller that makes the switchover request, exactly once
-	Told    bool    `json:"told,omitempty"`    // the alarm for a long wait has been raised
+	From    string          `json:"from"`              // the drained primary
+	To      string          `json:"to,omitempty"`      // the server asked to take over
+	Control string          `json:"control"`           // ID of the drain
+	Phase   string          `json:"phase"`             // HandoverLowering, HandoverSwitching or HandoverWaiting
+	At      int64           `json:"at"`                // state clock at the start of the phase
+	Until   int64           `json:"until,omitempty"`   // deadline of the phase, by the state clock
+	Problem string          `json:"problem,omitempty"` // why no switchover happened
+	Why     *message.Reason `json:"why,omitempty"`     // from feature.Codes
+	Call    string          `json:"call,omitempty"`    // identifies the caller that makes the switchover request, exactly once
+	Told    bool            `json:"told,omitempty"`    // the alarm for a long wait has been raised
 }
 
 const (

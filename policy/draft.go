@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -63,15 +64,15 @@ type Review struct {
 
 // Canary is a trial in which some nodes serve a draft before the others.
 type Canary struct {
-	Nodes     []string `json:"nodes"`
-	Actor     string   `json:"actor,omitempty"`
-	StartedAt int64    `json:"startedAt"` // state clock
-	EndsAt    int64    `json:"endsAt"`
-	Hold      bool     `json:"hold,omitempty"`      // do not publish the draft automatically when the canary passes
-	AbortWhen []string `json:"abortWhen,omitempty"` // conditions, such as "down:pool/web-eu" or "signal:slo"
-	State     string   `json:"state"`
-	Problem   string   `json:"problem,omitempty"` // why it was aborted
-	Why       *Reason  `json:"why,omitempty"`     // from feature.Codes
+	Nodes     []string        `json:"nodes"`
+	Actor     string          `json:"actor,omitempty"`
+	StartedAt int64           `json:"startedAt"` // state clock
+	EndsAt    int64           `json:"endsAt"`
+	Hold      bool            `json:"hold,omitempty"`      // do not publish the draft automatically when the canary passes
+	AbortWhen []string        `json:"abortWhen,omitempty"` // conditions, such as "down:pool/web-eu" or "signal:slo"
+	State     string          `json:"state"`
+	Problem   string          `json:"problem,omitempty"` // why it was aborted
+	Why       *message.Reason `json:"why,omitempty"`     // from feature.Codes
 	// TTLs holds the largest TTL of the records that the draft changes, by zone name, for DNSSEC to wait for. From
 	// feature.Guards.
 	TTLs map[string]uint32 `json:"ttls,omitempty"`

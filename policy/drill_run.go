@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -36,30 +37,30 @@ var DrillEnds = []string{DrillDone, DrillAborted, DrillFailed, DrillSkipped, Dri
 
 // Drill is one run of a drill plan.
 type Drill struct {
-	ID        string         `json:"id"`   // "d17"
-	Plan      DrillPlan      `json:"plan"` // a copy from when the run was created
-	Actor     string         `json:"actor"`
-	Person    Person         `json:"person,omitempty"`
-	Reason    string         `json:"reason,omitempty"`
-	Due       int64          `json:"due,omitempty"` // the scheduled start; 0 if started on demand
-	Practice  bool           `json:"practice,omitempty"`
-	Phase     string         `json:"phase"`
-	Seq       uint64         `json:"seq"` // increases with each advance, for compare-and-set
-	CreatedAt int64          `json:"createdAt"`
-	StartedAt int64          `json:"startedAt,omitempty"` // start of the first step after the approval
-	PhaseAt   int64          `json:"phaseAt"`
-	EndedAt   int64          `json:"endedAt,omitempty"`
-	ExpiresAt int64          `json:"expiresAt"`
-	Steps     []DrillStepRun `json:"steps"`
-	Checks    []DrillCheck   `json:"checks,omitempty"` // preflight results
-	Code      string         `json:"code,omitempty"`   // why it did not succeed
-	Problem   string         `json:"problem,omitempty"`
-	Why       *Reason        `json:"why,omitempty"` // from feature.Codes
-	Timeline  []DrillNote    `json:"timeline,omitempty"`
-	Vantages  []string       `json:"vantages,omitempty"` // vantages whose reports are currently ignored
-	Silent    []string       `json:"silent,omitempty"`   // nodes that currently answer no queries
-	Reported  bool           `json:"reported,omitempty"` // its EvacuationReport exists
-	Led       string         `json:"led,omitempty"`      // label of the leader that last advanced it
+	ID        string          `json:"id"`   // "d17"
+	Plan      DrillPlan       `json:"plan"` // a copy from when the run was created
+	Actor     string          `json:"actor"`
+	Person    Person          `json:"person,omitempty"`
+	Reason    string          `json:"reason,omitempty"`
+	Due       int64           `json:"due,omitempty"` // the scheduled start; 0 if started on demand
+	Practice  bool            `json:"practice,omitempty"`
+	Phase     string          `json:"phase"`
+	Seq       uint64          `json:"seq"` // increases with each advance, for compare-and-set
+	CreatedAt int64           `json:"createdAt"`
+	StartedAt int64           `json:"startedAt,omitempty"` // start of the first step after the approval
+	PhaseAt   int64           `json:"phaseAt"`
+	EndedAt   int64           `json:"endedAt,omitempty"`
+	ExpiresAt int64           `json:"expiresAt"`
+	Steps     []DrillStepRun  `json:"steps"`
+	Checks    []DrillCheck    `json:"checks,omitempty"` // preflight results
+	Code      string          `json:"code,omitempty"`   // why it did not succeed
+	Problem   string          `json:"problem,omitempty"`
+	Why       *message.Reason `json:"why,omitempty"` // from feature.Codes
+	Timeline  []DrillNote     `json:"timeline,omitempty"`
+	Vantages  []string        `json:"vantages,omitempty"` // vantages whose reports are currently ignored
+	Silent    []string        `json:"silent,omitempty"`   // nodes that currently answer no queries
+	Reported  bool            `json:"reported,omitempty"` // its EvacuationReport exists
+	Led       string          `json:"led,omitempty"`      // label of the leader that last advanced it
 
 	// Real marks a real failover, whose drains are ordinary ones that outlast it. Its Plan ends before the first
 	// restore, and passing ExpiresAt only adds a warning. It and the fields below need feature.Failovers.
@@ -71,22 +72,22 @@ type Drill struct {
 // DrillStepRun is the progress of one step in a run. Parallel steps have the same Group.
 type DrillStepRun struct {
 	DrillStep
-	Group     int            `json:"group"`
-	Phase     string         `json:"phase"` // the run's phase during this step
-	State     string         `json:"state,omitempty"`
-	StartedAt int64          `json:"startedAt,omitempty"`
-	EndedAt   int64          `json:"endedAt,omitempty"`
-	Until     int64          `json:"until,omitempty"` // when the step ends, if known
-	Index     uint64         `json:"index,omitempty"` // log index of the change that started it
-	Controls  []string       `json:"controls,omitempty"`
-	Approvals []StepApprover `json:"approvedBy,omitempty"`
-	Code      int            `json:"code,omitempty"` // HTTP status of a webhook's last answer
-	Problem   string         `json:"problem,omitempty"`
-	Why       *Reason        `json:"why,omitempty"`   // from feature.Codes
-	Nodes     []string       `json:"nodes,omitempty"` // nodes that cannot be reached
-	Restored  bool           `json:"restored,omitempty"`
-	Returning bool           `json:"returning,omitempty"` // it is being restored gradually
-	Kind      string         `json:"kind"`
+	Group     int             `json:"group"`
+	Phase     string          `json:"phase"` // the run's phase during this step
+	State     string          `json:"state,omitempty"`
+	StartedAt int64           `json:"startedAt,omitempty"`
+	EndedAt   int64           `json:"endedAt,omitempty"`
+	Until     int64           `json:"until,omitempty"` // when the step ends, if known
+	Index     uint64          `json:"index,omitempty"` // log index of the change that started it
+	Controls  []string        `json:"controls,omitempty"`
+	Approvals []StepApprover  `json:"approvedBy,omitempty"`
+	Code      int             `json:"code,omitempty"` // HTTP status of a webhook's last answer
+	Problem   string          `json:"problem,omitempty"`
+	Why       *message.Reason `json:"why,omitempty"`   // from feature.Codes
+	Nodes     []string        `json:"nodes,omitempty"` // nodes that cannot be reached
+	Restored  bool            `json:"restored,omitempty"`
+	Returning bool            `json:"returning,omitempty"` // it is being restored gradually
+	Kind      string          `json:"kind"`
 
 	DetectedAt int64 `json:"detectedAt,omitempty"` // when the first endpoint of a simulated outage was found down
 
@@ -138,10 +139,10 @@ type StepApprover struct {
 
 // DrillCheck is the result of one preflight check.
 type DrillCheck struct {
-	Name   string  `json:"name"`   // such as "capacity"; also the reason code if it fails
-	Result string  `json:"result"` // CheckOK, CheckWarn or CheckFail
-	Text   string  `json:"text"`
-	Why    *Reason `json:"why,omitempty"` // from feature.Codes
+	Name   string          `json:"name"`   // such as "capacity"; also the reason code if it fails
+	Result string          `json:"result"` // CheckOK, CheckWarn or CheckFail
+	Text   string          `json:"text"`
+	Why    *message.Reason `json:"why,omitempty"` // from feature.Codes
 
 	Forecast *LoadForecast `json:"forecast,omitempty"` // of the capacity check
 }
@@ -155,10 +156,10 @@ const (
 
 // DrillNote is an entry in a drill's timeline.
 type DrillNote struct {
-	At    int64   `json:"at"` // state clock
-	Phase string  `json:"phase"`
-	Text  string  `json:"text"`
-	Why   *Reason `json:"why,omitempty"` // from feature.Codes
+	At    int64           `json:"at"` // state clock
+	Phase string          `json:"phase"`
+	Text  string          `json:"text"`
+	Why   *message.Reason `json:"why,omitempty"` // from feature.Codes
 }
 
 // Noun returns what people call the run: "drill" or "failover".

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/internal/statehash"
 	"github.com/meridian-gtm/meridian/policy/internal/validate"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
@@ -132,7 +133,7 @@ type SecondaryZoneState struct {
 	Transferred int64              `json:"transferred,omitempty"`
 	Refreshed   int64              `json:"refreshed,omitempty"` // when a primary last confirmed the serial
 	Problem     string             `json:"problem,omitempty"`   // why the last refresh failed
-	Why         *Reason            `json:"why,omitempty"`       // from feature.Codes
+	Why         *message.Reason    `json:"why,omitempty"`       // from feature.Codes
 	Failing     int64              `json:"failing,omitempty"`   // when refreshes began to fail
 	Blocked     bool               `json:"blocked,omitempty"`   // it now arrives signed, but has services
 

@@ -10,10 +10,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// MaxExtraRate is the most extra probes per second that a vantage sends to confirm failures. Bursts may use one
-// second's worth.
-const MaxExtraRate = health.MaxExtraRate
-
 // confirmation tracks the extra probes of a job whose monitor sets confirm.
 type confirmation struct {
 	health.Confirmation
@@ -130,7 +126,7 @@ func (p *Prober) suspectRegions(regions map[string]bool, now time.Time) {
 // no further than that, so that a large region does not delay the targets that have actually failed. Each further failure
 // brings in more of the region.
 func (p *Prober) suspectRegion(r *regionJobs, now time.Time) {
-	for range min(len(r.jobs), MaxExtraRate) {
+	for range min(len(r.jobs), health.MaxExtraRate) {
 		if len(p.confirms.queue) >= p.cfg.ExtraRate {
 			return
 		}

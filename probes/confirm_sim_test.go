@@ -375,7 +375,7 @@ func TestConfirmBoundsProbesPerVantage(t *testing.T) {
 		s := newSimulation(t, 1, 1000, 250*time.Millisecond)
 		s.outcome = func(int, *policy.Check) simOutcome { return simRefuse }
 		s.run(5 * time.Second)
-		if extra := s.probes/3 - 500; extra > 6*MaxExtraRate || extra < 4*MaxExtraRate {
+		if extra := s.probes/3 - 500; extra > 6*health.MaxExtraRate || extra < 4*health.MaxExtraRate {
 			t.Errorf("%d extra probes per vantage in 5 s", extra)
 		}
 		if took := s.runUntil(t, 1000, policy.Down); took > 15*time.Second {

@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/probes/internal/pace"
 	"github.com/meridian-gtm/meridian/probes/internal/trust"
 )
@@ -56,7 +57,7 @@ type Config struct {
 	// Batch is about how many scheduled probes may start together, if that delays none by over a fiftieth of its interval.
 	// Waking an idle core for each one would cost nearly as much as the probe. The default is to delay none.
 	Batch int
-	// ExtraRate lowers MaxExtraRate if it is positive.
+	// ExtraRate lowers health.MaxExtraRate if it is positive.
 	ExtraRate int
 	Log       *slog.Logger          // nil: no log
 	Registry  prometheus.Registerer // nil: no metrics
@@ -115,8 +116,8 @@ func New(cfg Config) (*Prober, error) {
 	if cfg.Concurrency <= 0 {
 		cfg.Concurrency = cmp.Or(int(min(pace.MaxOpenFiles()/2, 4*DefaultConcurrency)), DefaultConcurrency)
 	}
-	if cfg.ExtraRate <= 0 || cfg.ExtraRate > MaxExtraRate {
-		cfg.ExtraRate = MaxExtraRate
+	if cfg.ExtraRate <= 0 || cfg.ExtraRate > health.MaxExtraRate {
+		cfg.ExtraRate = health.MaxExtraRate
 	}
 	if cfg.Abstaining == nil {
 		cfg.Abstaining = func() bool { return false }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
 )
 
 // SetChecks replaces the set of checks to probe. A check with an unchanged revision keeps its track, and its place in
@@ -132,7 +133,7 @@ func (p *Prober) spread(list []*job, now time.Time) {
 	}
 }
 
-// scheduleUrgent schedules the jobs of stand-ins and new addresses as soon as MaxExtraRate allows, but within their
+// scheduleUrgent schedules the jobs of stand-ins and new addresses as soon as health.MaxExtraRate allows, but within their
 // interval, and returns the other jobs.
 func scheduleUrgent(list []*job, now time.Time) (others []*job) {
 	var wait time.Duration
@@ -142,7 +143,7 @@ func scheduleUrgent(list []*job, now time.Time) (others []*job) {
 			continue
 		}
 		j.next, j.spreadShare = now.Add(wait%time.Duration(j.key.Interval)), 0
-		wait += time.Second / MaxExtraRate
+		wait += time.Second / health.MaxExtraRate
 	}
 	return others
 }

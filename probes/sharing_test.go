@@ -80,8 +80,8 @@ func TestConfirmWorkGrowsWithTheChecks(t *testing.T) {
 	}{
 		{3000, 1, 5, 7100 * time.Millisecond},
 		{3000, 10, 5, 2600 * time.Millisecond},
-		{150, 150, 5 + MaxExtraRate, 3 * time.Second},
-		{3000, 3000, 5 + MaxExtraRate, 15100 * time.Millisecond}, // no slower than without confirm
+		{150, 150, 5 + health.MaxExtraRate, 3 * time.Second},
+		{3000, 3000, 5 + health.MaxExtraRate, 15100 * time.Millisecond}, // no slower than without confirm
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			checks := tenantChecks(c.checks, c.addresses, m)

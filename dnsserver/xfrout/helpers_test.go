@@ -22,6 +22,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
@@ -125,7 +126,7 @@ func (p *testPrimary) change(edit func(*policy.State)) {
 	next.Index++
 	edit(next)
 	edition.UpdateSerials(p.state, next)
-	p.dns.Publish(dnsserver.NewView(nil, must(snapshot.Compile(nil, next, snapshot.Local{}))))
+	p.dns.Publish(answer.NewView(nil, must(snapshot.Compile(nil, next, snapshot.Local{}))))
 	p.RecordState(next)
 	close(p.changed)
 	p.state, p.changed = next, make(chan struct{})

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/probes/peertest"
@@ -32,7 +32,7 @@ func TestNoIXFRFromAReusedSerial(t *testing.T) {
 func TestNoTransferOfAZoneThatExpiredWithoutALeader(t *testing.T) {
 	r := newSecondaryZonePrimary(t)
 	must(peertest.Transfer(r.addr, "example.com", nil))
-	r.dns.Publish(dnsserver.NewView(nil, must(snapshot.Compile(nil, r.state, snapshot.Local{Generation: 1, Expired: []string{apex.Key()}}))))
+	r.dns.Publish(answer.NewView(nil, must(snapshot.Compile(nil, r.state, snapshot.Local{Generation: 1, Expired: []string{apex.Key()}}))))
 	if _, err := peertest.Transfer(r.addr, "example.com", nil); err == nil {
 		t.Error("the expired zone was transferred")
 	}

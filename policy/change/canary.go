@@ -140,7 +140,7 @@ func (b EndCanary) apply(tx *txn) error {
 	case b.Problem == "":
 		c.Problem, c.Why = tx.Explain(message.Coded("operator", "ended by %s", tx.change.Actor))
 	case tx.Feature >= feature.Codes:
-		c.Why = cmp.Or(canaryProblem(tx.State, v, tx.Clock).Reason(), &policy.Reason{Code: "failed"})
+		c.Why = cmp.Or(canaryProblem(tx.State, v, tx.Clock).Reason(), &message.Reason{Code: "failed"})
 	}
 
 	v.Canary = &c

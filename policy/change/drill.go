@@ -72,17 +72,17 @@ type PutReport struct {
 
 // auditedDrill is a drill run as the audit log shows it. It omits the steps, which are in the run's report.
 type auditedDrill struct {
-	ID       string         `json:"id"`
-	Plan     string         `json:"plan"`
-	Phase    string         `json:"phase"`
-	Actor    string         `json:"actor"`
-	Reason   string         `json:"reason,omitempty"`
-	Practice bool           `json:"practice,omitempty"`
-	Code     string         `json:"code,omitempty"`
-	Problem  string         `json:"problem,omitempty"`
-	Why      *policy.Reason `json:"why,omitempty"`
-	Real     bool           `json:"real,omitempty"`
-	Forced   []string       `json:"forced,omitempty"` // see forcedDrains
+	ID       string          `json:"id"`
+	Plan     string          `json:"plan"`
+	Phase    string          `json:"phase"`
+	Actor    string          `json:"actor"`
+	Reason   string          `json:"reason,omitempty"`
+	Practice bool            `json:"practice,omitempty"`
+	Code     string          `json:"code,omitempty"`
+	Problem  string          `json:"problem,omitempty"`
+	Why      *message.Reason `json:"why,omitempty"`
+	Real     bool            `json:"real,omitempty"`
+	Forced   []string        `json:"forced,omitempty"` // see forcedDrains
 }
 
 // missedAfter is how late a scheduled run may start before it counts as missed.

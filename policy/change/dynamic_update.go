@@ -74,7 +74,7 @@ func AnswerTo(o policy.Outcome) policy.UpdateAnswer {
 	a := policy.UpdateAnswer{Index: o.Index, Rcode: int(refused), Reason: o.Refused.Error()}
 	code := slices.Index(rcodeNames, o.Refused.Code)
 	if o.Unhashed {
-		a.Why = &policy.Reason{Code: string(o.Refused.Kind)}
+		a.Why = &message.Reason{Code: string(o.Refused.Kind)}
 	} else if o.Refused.Code == "" {
 		code = message.LegacyRcode(a.Reason, rcodeNames)
 	}

@@ -182,7 +182,7 @@ func (p *previewer) describeSwitchover(pool string, h *policy.Handover) {
 	}
 
 	p.Warnings = append(p.Warnings, policy.DrillCheck{
-		Name: drill.CheckPrimary, Result: policy.CheckWarn, Why: &policy.Reason{Code: "switchover"},
+		Name: drill.CheckPrimary, Result: policy.CheckWarn, Why: &message.Reason{Code: "switchover"},
 		Text: fmt.Sprintf("the run asks for %s. If the site of %s is only cut off, it would then have a second primary, so make sure that %[2]s is stopped or fenced", what, h.From),
 	})
 }

@@ -139,7 +139,7 @@ func (tx *txn) finishFetch(f *policy.SecondaryZoneState, step Fetch, steered ste
 	case step.Problem == "" || tx.Feature < feature.Codes:
 		f.Why = nil
 	case !step.Blocked: // else it is still blocked for the same reason
-		f.Why = &policy.Reason{Code: "refresh-failed"}
+		f.Why = &message.Reason{Code: "refresh-failed"}
 	}
 
 	f.Full = f.Full && f.Catalog != "" && step.Problem != "" // a catalog asks for a reset only once

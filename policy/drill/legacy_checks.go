@@ -50,7 +50,7 @@ func FailureText(s *policy.State, p *policy.DrillPlan) message.Text {
 
 	slices.Sort(groups)
 	slices.Sort(down)
-	return message.Sprintf("there is a real outage outside the drill: %s", strings.Join(down, ", ")).WithReason(&policy.Reason{Code: CodeFailure, Args: groups})
+	return message.Sprintf("there is a real outage outside the drill: %s", strings.Join(down, ", ")).WithReason(&message.Reason{Code: CodeFailure, Args: groups})
 }
 
 // strandedServices describes the services that the plan would leave without an endpoint that is up and not drained. The

@@ -177,18 +177,18 @@ func Preflight(s *policy.State, p *policy.DrillPlan, id string, now int64) []pol
 
 // PreflightRun is like [Preflight] for a run, which may be a real one.
 func PreflightRun(s *policy.State, r *policy.Drill, now int64) []policy.DrillCheck {
-	return preflight(s, r, now, nil, func(t message.Text) (string, *policy.Reason) { return t.OneLine(), t.Reason() })
+	return preflight(s, r, now, nil, func(t message.Text) (string, *message.Reason) { return t.OneLine(), t.Reason() })
 }
 
 // preflight is like [Preflight], but renders the messages with explain. forecasts may be nil.
-func preflight(s *policy.State, r *policy.Drill, now int64, forecasts *safety.ForecastCache, explain func(message.Text) (string, *policy.Reason)) (list []policy.DrillCheck) {
+func preflight(s *policy.State, r *policy.Drill, now int64, forecasts *safety.ForecastCache, explain func(message.Text) (string, *message.Reason)) (list []policy.DrillCheck) {
 	add := func(name, result string, t message.Text) {
 		text, why := explain(t)
 		list = append(list, policy.DrillCheck{Name: name, Result: result, Text: truncate(text), Why: why})
 	}
 	check := func(name string, problem, fine message.Text) {
 		if problem.Empty() {
-			add(name, policy.CheckOK, fine.WithReason(&policy.Reason{Code: "passed"}))
+			add(name, policy.CheckOK, fine.WithReason(&message.Reason{Code: "passed"}))
 		} else {
 			add(name, policy.CheckFail, problem)
 		}

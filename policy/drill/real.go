@@ -95,7 +95,7 @@ func (rn *runner) watchReal() bool {
 		return true
 	}
 	for _, text := range r.Plan.AbortWhen {
-		if problem := rn.s.Violation(text, rn.now); !problem.Empty() && rn.warnOnce(CheckAbort, problem.WithReason(&policy.Reason{Code: CheckAbort, Args: []string{text}})) {
+		if problem := rn.s.Violation(text, rn.now); !problem.Empty() && rn.warnOnce(CheckAbort, problem.WithReason(&message.Reason{Code: CheckAbort, Args: []string{text}})) {
 			return true
 		}
 	}

@@ -166,7 +166,7 @@ func (rn *runner) note(code, format string, args ...any) {
 }
 
 // explain is like State.Explain, but limits the length.
-func explain(s *policy.State, t message.Text) (string, *policy.Reason) {
+func explain(s *policy.State, t message.Text) (string, *message.Reason) {
 	text, why := s.Explain(t)
 	return truncate(text), why
 }

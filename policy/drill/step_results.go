@@ -156,7 +156,7 @@ func (rn *runner) finishPreflight(step int, res Result) {
 			r.Steps[step].EndedAt = rn.now
 			r.Steps[step].Problem = c.Text
 			r.Steps[step].Why = c.Why
-			rn.end(c.Name, message.Raw(c.Text).WithReason(cmp.Or(c.Why, &policy.Reason{Code: c.Name})))
+			rn.end(c.Name, message.Raw(c.Text).WithReason(cmp.Or(c.Why, &message.Reason{Code: c.Name})))
 			return
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/assess"
@@ -23,9 +22,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
-
-// WindowEvent is the data of an event of type "window".
-type WindowEvent = window.Event
 
 // State returns this node's newest state.
 func (n *Node) State() *policy.State { return n.publisher.LatestState() }

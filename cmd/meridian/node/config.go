@@ -5,25 +5,18 @@ import "github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 // Config is a node's own configuration file, which is not replicated. docs/reference/node.md describes its fields.
 type Config = nodeconfig.Config
 
-// The sections of a [Config].
+// The sections of a [Config] that other packages fill in.
 type (
-	API           = nodeconfig.API
-	Backup        = nodeconfig.Backup
-	Cluster       = nodeconfig.Cluster
-	DNS           = nodeconfig.DNS
-	Dnstap        = nodeconfig.Dnstap
-	Geo           = nodeconfig.Geo
-	Metrics       = nodeconfig.Metrics
-	Notifications = nodeconfig.Notifications
-	Probing       = nodeconfig.Probing
-	TLS           = nodeconfig.TLS
+	API     = nodeconfig.API
+	Backup  = nodeconfig.Backup
+	Cluster = nodeconfig.Cluster
+	DNS     = nodeconfig.DNS
+	Probing = nodeconfig.Probing
+	TLS     = nodeconfig.TLS
 )
 
-// The values of Config.Role.
-const (
-	RoleNode  = nodeconfig.RoleNode
-	RoleAgent = nodeconfig.RoleAgent
-)
+// RoleAgent is the value of Config.Role for an [Agent].
+const RoleAgent = nodeconfig.RoleAgent
 
 // LoadConfig reads and validates a node's configuration file.
 func LoadConfig(file string) (*Config, error) { return nodeconfig.Load(file) }

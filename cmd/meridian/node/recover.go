@@ -11,9 +11,6 @@ import (
 // permanently. The node cannot start until the Recovery is closed.
 type Recovery = membership.Recovery
 
-// RecoveryPeer is another node of the cluster that is being recovered.
-type RecoveryPeer = membership.RecoveryPeer
-
 // NewRecovery reads a node's data and contacts the other nodes. It returns an error if recovery is unnecessary or
 // would lose data, and changes nothing.
 func NewRecovery(ctx context.Context, cfg Config, log *slog.Logger) (*Recovery, error) {

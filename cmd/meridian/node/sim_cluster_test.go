@@ -32,6 +32,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -73,7 +74,7 @@ type simVantage struct {
 	list    *vantage.CheckList // an agent's assigned checks come from this list
 	outage  *vantage.Outage    // and its simulated ones from this
 
-	view     *dnsserver.View // that answers were sampled from
+	view     *answer.View // that answers were sampled from
 	answers  *simAnswers
 	withheld []uint32 // by service, the endpoints that the view does not hand out
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
-	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/document"
@@ -99,7 +98,7 @@ policy.add(policy.all(policy.FORWARD({'ONE@PORT', 'TWO@PORT'})))
 }
 
 // resolverViews compiles the cases for a healthy world and a failed one, and for a server that declines writers.
-func resolverViews(t *testing.T) (healthy, failed, declining *dnsserver.View) {
+func resolverViews(t *testing.T) (healthy, failed, declining *answer.View) {
 	text := resolverPools
 	for i, c := range resolverCases {
 		text += fmt.Sprintf("  - {name: s%d.example.com, ttl: 600, %s}\n", i, c.service)
@@ -127,10 +126,10 @@ func resolverViews(t *testing.T) (healthy, failed, declining *dnsserver.View) {
 	}
 
 	s = nodetest.WithVerdicts(s, map[string]policy.Status{"four/a@m": policy.Up})
-	view := func(local snapshot.Local) *dnsserver.View {
+	view := func(local snapshot.Local) *answer.View {
 		snap, err := snapshot.Compile(nil, s, local)
 		simCheck(err)
-		return dnsserver.NewView(nil, snap)
+		return answer.NewView(nil, snap)
 	}
 
 	return view(snapshot.Local{}), view(snapshot.Local{Down: map[string]bool{"four/a@m": true}}),
@@ -144,10 +143,10 @@ func TestResolverModel(t *testing.T) {
 	for _, peer := range realResolvers {
 		t.Run(peer.program, func(t *testing.T) {
 			program := peertest.Program(t, peer.program)
-			var current atomic.Pointer[dnsserver.View]
+			var current atomic.Pointer[answer.View]
 			current.Store(healthy)
 
-			viewFor := func(server int, name string) *dnsserver.View {
+			viewFor := func(server int, name string) *answer.View {
 				if server == 0 && strings.EqualFold(name, fmt.Sprintf("s%d.example.com.", len(resolverCases)-1)) {
 					return declining
 				}
@@ -161,7 +160,7 @@ func TestResolverModel(t *testing.T) {
 			source := netip.MustParseAddr("127.0.0.1") // so that every resolver is the same client
 			var upstreams []simUpstream
 			for i, host := range hosts {
-				serveViews(t, net.JoinHostPort(host, port), source, func(name string) *dnsserver.View { return viewFor(i, name) })
+				serveViews(t, net.JoinHostPort(host, port), source, func(name string) *answer.View { return viewFor(i, name) })
 				upstreams = append(upstreams, func(q simQuestion, from netip.Addr) *dns.Msg {
 					return simAsk(&answer.Responder{Options: answer.Options{UDPSize: 1232}}, viewFor(i, q.name), q, answer.Request{Client: from})
 				})
@@ -194,7 +193,7 @@ func TestResolverModel(t *testing.T) {
 				var got string
 				var want [2]string
 				for step := range strings.FieldsSeq(c.steps) {
-					if view := map[string]*dnsserver.View{"fail": failed, "mend": healthy}[step]; view != nil {
+					if view := map[string]*answer.View{"fail": failed, "mend": healthy}[step]; view != nil {
 						current.Store(view)
 						continue
 					}
@@ -227,7 +226,7 @@ func TestResolverModel(t *testing.T) {
 }
 
 // serveViews answers queries over UDP, as if they came from source, until the test ends.
-func serveViews(t *testing.T, addr string, source netip.Addr, view func(name string) *dnsserver.View) {
+func serveViews(t *testing.T, addr string, source netip.Addr, view func(name string) *answer.View) {
 	conn, err := net.ListenPacket("udp", addr)
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 )
 
@@ -31,7 +30,7 @@ func (q simQuestion) message() *dns.Msg {
 var simPackets sync.Map
 
 // simAsk has the product answer a question from a view.
-func simAsk(r *answer.Responder, view *dnsserver.View, q simQuestion, req answer.Request) *dns.Msg {
+func simAsk(r *answer.Responder, view *answer.View, q simQuestion, req answer.Request) *dns.Msg {
 	packet, ok := simPackets.Load(q)
 	if !ok {
 		b, err := q.message().Pack()

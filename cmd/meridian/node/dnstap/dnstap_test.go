@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -50,7 +51,7 @@ func newFixture(t *testing.T) *fixture {
 	r.must(err)
 	server, err := dnsserver.New(config, sockets, log, nil)
 	r.must(err)
-	server.Publish(dnsserver.NewView(nil, snap))
+	server.Publish(answer.NewView(nil, snap))
 
 	path := filepath.Join(t.TempDir(), "s")
 	r.listener, err = net.ListenUnix("unix", &net.UnixAddr{Name: path})

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -33,7 +33,7 @@ type scenario struct {
 	start   int64 // State clock at 0s
 	now     int64
 	snap    *snapshot.Snapshot
-	view    *dnsserver.View
+	view    *answer.View
 	dns     *loopbackServer // nil to use Explain and Decide
 	refused string          // why the last step was rejected, or ""
 
@@ -206,7 +206,7 @@ func (s *scenario) publish() {
 		s.Fatal(err)
 	}
 
-	s.snap, s.view = snap, dnsserver.NewView(s.view, snap)
+	s.snap, s.view = snap, answer.NewView(s.view, snap)
 	if s.dns != nil {
 		if _, ok := s.dns.Publish(s.view); !ok {
 			s.Fatal("the server did not take the view")

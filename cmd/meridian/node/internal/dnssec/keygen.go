@@ -35,7 +35,7 @@ type Service struct {
 
 // Server is the part of the DNS server that signs answers.
 type Server interface {
-	CanSign() error
+	CheckSigning() error
 	SigningTime() time.Time
 	SetSigningTime(time.Time)
 }

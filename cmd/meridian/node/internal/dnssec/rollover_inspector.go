@@ -150,7 +150,7 @@ func (i *signingInspector) nodesUnable(ctx context.Context, s *policy.State) (li
 		return nil
 	}
 
-	local := func(context.Context) (bool, error) { return i.DNS.CanSign() == nil, nil }
+	local := func(context.Context) (bool, error) { return i.DNS.CheckSigning() == nil, nil }
 	for _, r := range rpc.Broadcast(ctx, i.Peers, find.Nameservers(s, ""), rpc.ConfirmTimeout, "can-sign", nil, local) {
 		if !r.Value && !s.IsStoppedEdge(r.ID) {
 			list = append(list, "node "+r.Node)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -21,7 +22,7 @@ func (w *world) failOver() (note func(code, text string)) {
 	note = func(code, text string) {
 		w.edit(func(s *policy.State) {
 			r, _ := s.Drills.Get("d9")
-			r.Timeline = append(r.Timeline, policy.DrillNote{At: s.Clock, Text: text, Why: &policy.Reason{Code: code}})
+			r.Timeline = append(r.Timeline, policy.DrillNote{At: s.Clock, Text: text, Why: &message.Reason{Code: code}})
 			s.Drills.Set(r.ID, r)
 		})
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/dnsserver/cookie"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -13,7 +13,7 @@ import (
 // server keeps the keys it has.
 type CookieLoader struct {
 	Unseal  func(name string, sealed []byte) ([]byte, error)
-	SetKeys func(*dnsserver.CookieKeys)
+	SetKeys func(*cookie.Keys)
 	Log     *slog.Logger
 	inUse   *policy.Cookies
 	failed  *policy.Cookies // keys whose failure has already been logged
@@ -36,16 +36,16 @@ func (l *CookieLoader) Load(c *policy.Cookies) {
 }
 
 // unsealKeys unseals the keys of c.
-func (l *CookieLoader) unsealKeys(c *policy.Cookies) (*dnsserver.CookieKeys, error) {
-	var sign *dnsserver.CookieKey
-	var verify []dnsserver.CookieKey
+func (l *CookieLoader) unsealKeys(c *policy.Cookies) (*cookie.Keys, error) {
+	var sign *cookie.Key
+	var verify []cookie.Key
 	for _, k := range c.Keys {
 		b, err := l.Unseal(policy.CookieSealName(k.ID), k.Sealed)
 		if err != nil {
 			return nil, err
 		}
 
-		var key dnsserver.CookieKey
+		var key cookie.Key
 		if len(b) != len(key) {
 			return nil, fmt.Errorf("cookie key %s has %d bytes, not %d", k.ID, len(b), len(key))
 		}
@@ -61,5 +61,5 @@ func (l *CookieLoader) unsealKeys(c *policy.Cookies) (*dnsserver.CookieKeys, err
 	if sign == nil {
 		return nil, errors.New("none of the cluster's DNS cookie keys is marked as the signing key")
 	}
-	return dnsserver.NewCookieKeys(*sign, verify...), nil
+	return cookie.NewKeys(*sign, verify...), nil
 }

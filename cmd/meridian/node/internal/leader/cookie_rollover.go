@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
-	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/dnsserver/cookie"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
@@ -50,7 +50,7 @@ func (r *CookieRoller) Roll(ctx context.Context) {
 	switch {
 	case b.Step == policy.CookieLearn:
 		b.Key.ID = datadir.RandomID()
-		var key dnsserver.CookieKey
+		var key cookie.Key
 		copy(key[:], datadir.RandomBytes(len(key)))
 
 		var err error

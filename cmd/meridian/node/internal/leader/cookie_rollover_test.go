@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
-	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/dnsserver/cookie"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
@@ -58,10 +58,10 @@ func (f *cookieCluster) leader(k *datadir.Dir) *CookieRoller {
 }
 
 // newTestCookieLoader returns a node's key loader, and a function that returns the keys it last put in use.
-func newTestCookieLoader(k *datadir.Dir) (*CookieLoader, func() *dnsserver.CookieKeys) {
-	var keys *dnsserver.CookieKeys
-	return &CookieLoader{Unseal: k.Unseal, SetKeys: func(k *dnsserver.CookieKeys) { keys = k }, Log: slog.New(slog.DiscardHandler)},
-		func() *dnsserver.CookieKeys { return keys }
+func newTestCookieLoader(k *datadir.Dir) (*CookieLoader, func() *cookie.Keys) {
+	var keys *cookie.Keys
+	return &CookieLoader{Unseal: k.Unseal, SetKeys: func(k *cookie.Keys) { keys = k }, Log: slog.New(slog.DiscardHandler)},
+		func() *cookie.Keys { return keys }
 }
 
 // Over a week, no key signs for more than 26 hours, and two nodes one step apart accept each other's cookies. Two
@@ -84,7 +84,7 @@ func TestCookieRollover(t *testing.T) {
 		c := f.state.Cluster.Cookies
 		ahead.Load(c)
 		if behindKeys() != nil {
-			for _, pair := range [][2]*dnsserver.CookieKeys{{aheadKeys(), behindKeys()}, {behindKeys(), aheadKeys()}} {
+			for _, pair := range [][2]*cookie.Keys{{aheadKeys(), behindKeys()}, {behindKeys(), aheadKeys()}} {
 				var reply, again [24]byte
 				pair[0].Answer(&reply, asked, client, 1000)
 				if !pair[1].Answer(&again, reply[:], client, 1001) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -108,7 +108,7 @@ func withControlsOf(s, newest *policy.State) *policy.State {
 
 // nextView returns the view that follows old, which may be nil. That is the view of state if it compiles, and otherwise
 // of the fallback, or nil if there is none. current reports the former.
-func (p *Publisher) nextView(ctx context.Context, old *dnsserver.View, state *policy.State, local snapshot.Local) (_ *dnsserver.View, current bool) {
+func (p *Publisher) nextView(ctx context.Context, old *answer.View, state *policy.State, local snapshot.Local) (_ *answer.View, current bool) {
 	p.mu.Lock()
 	f := p.fault
 	broken := old != nil && old.Snapshot() == p.broken
@@ -148,7 +148,7 @@ func (p *Publisher) nextView(ctx context.Context, old *dnsserver.View, state *po
 
 // viewWithoutLocal compiles a state with the built-in geolocation data, in case this node's own inputs are at fault. If
 // the alternative is not to answer at all, it also leaves out the others. It returns nil after an error.
-func (p *Publisher) viewWithoutLocal(old *dnsserver.View, state *policy.State, local snapshot.Local) *dnsserver.View {
+func (p *Publisher) viewWithoutLocal(old *answer.View, state *policy.State, local snapshot.Local) *answer.View {
 	var candidates []snapshot.Local
 	if builtIn, err := geo.Embedded(); err == nil && local.Geo != nil && local.Geo != builtIn {
 		local.Geo = builtIn
@@ -168,7 +168,7 @@ func (p *Publisher) viewWithoutLocal(old *dnsserver.View, state *policy.State, l
 }
 
 // fallbackView compiles good with as much of the health and controls of newest as it can. It returns nil after an error.
-func (p *Publisher) fallbackView(old *dnsserver.View, good, newest *policy.State, local snapshot.Local) *dnsserver.View {
+func (p *Publisher) fallbackView(old *answer.View, good, newest *policy.State, local snapshot.Local) *answer.View {
 	if p.fallback == nil || p.fallback.good != good {
 		p.fallback = newFallback(good)
 	}
@@ -262,7 +262,7 @@ func (p *Publisher) tryCompile(s *policy.State, local snapshot.Local) (err error
 }
 
 // compileEagerly builds the view that follows old, which may be nil, and leaves no service to be evaluated later.
-func compileEagerly(old *dnsserver.View, s *policy.State, local snapshot.Local) (*dnsserver.View, error) {
+func compileEagerly(old *answer.View, s *policy.State, local snapshot.Local) (*answer.View, error) {
 	var prev *snapshot.Snapshot
 	if old != nil {
 		prev = old.Snapshot()
@@ -272,7 +272,7 @@ func compileEagerly(old *dnsserver.View, s *policy.State, local snapshot.Local) 
 	if err != nil {
 		return nil, err
 	}
-	return dnsserver.NewView(old, next), nil
+	return answer.NewView(old, next), nil
 }
 
 // compile is snapshot.Compile, except in tests.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
-	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -14,7 +14,7 @@ import (
 
 func TestPublishingDoesNotWaitForALargeTransfer(t *testing.T) {
 	var l zoneIndexer
-	var view *dnsserver.View
+	var view *answer.View
 	apex, ready := dnszone.MustName("example.test"), make(chan struct{}, 1)
 	publish := func(s *policy.State, want *dnszone.Zone) {
 		t.Helper()

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -34,7 +35,7 @@ type Publisher struct {
 	log          *slog.Logger
 	clock        timing.ClusterClock
 	base         *policy.State       // the journal's state, which the previous process served; may be nil
-	baseView     *dnsserver.View     // the view of base, until serving starts; owned by Run, like the next two
+	baseView     *answer.View        // the view of base, until serving starts; owned by Run, like the next two
 	baseCompiled bool                // compiling base has been attempted
 	muted        bool                // the server is silent because its view is corrupt
 	old          *restart.OldProcess // serves DNS until this process does
@@ -79,9 +80,9 @@ type Publisher struct {
 type pendingSwap struct {
 	oldViewUnused <-chan struct{}
 	at            policy.Position
-	old, next     *dnsserver.View // old is nil for the first view
-	source        *policy.State   // what next was compiled from; nil for a fallback
-	byOldProcess  bool            // only the previous process served next
+	old, next     *answer.View  // old is nil for the first view
+	source        *policy.State // what next was compiled from; nil for a fallback
+	byOldProcess  bool          // only the previous process served next
 }
 
 // New returns a publisher for the node with the given label, which serves states as soon as they arrive.
@@ -309,7 +310,7 @@ func (p *Publisher) Run(ctx context.Context) error {
 // publish compiles a state and swaps it in. The first swap counts as replacing the journal's state, which the previous
 // process served and may still be serving.
 func (p *Publisher) publish(ctx context.Context, state *policy.State, local snapshot.Local) {
-	old, view := p.server.View(), (*dnsserver.View)(nil)
+	old, view := p.server.View(), (*answer.View)(nil)
 	var inheritedSwaps []pendingSwap
 	if old == nil && p.baseView != nil {
 		at := policy.Position{Epoch: state.Epoch, Index: state.Index, Generation: local.Generation}
@@ -368,7 +369,7 @@ var closedChan = func() <-chan struct{} {
 
 // compileView compiles a state with this node's canaries and drills applied. old is the previous view, or nil. If
 // eager is set, it leaves no work for later, where a failure would affect queries.
-func (p *Publisher) compileView(old *dnsserver.View, state *policy.State, local snapshot.Local, eager bool) (next *dnsserver.View, err error) {
+func (p *Publisher) compileView(old *answer.View, state *policy.State, local snapshot.Local, eager bool) (next *answer.View, err error) {
 	defer p.compiling.begin("compiling the change at index %d", state.Index)()
 	defer recoverAs(&err)
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -15,7 +16,7 @@ import (
 const maxRelayed = 256
 
 // maxRechecks limits the rechecks that wait for one agent, to as many as it can begin in five seconds.
-const maxRechecks = 5 * probes.MaxExtraRate
+const maxRechecks = 5 * health.MaxExtraRate
 
 // The key of a check to recheck travels among the suspicions, XORed with the mask for its reason. Keys are hashes, so
 // the result is the key of no check.
