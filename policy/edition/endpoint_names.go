@@ -7,17 +7,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
-// TransferredName is a steered name that secondaries serve too, with its endpoints split by whether they are leaving the answers.
+// TransferredName is a steered name that secondaries serve too, with the endpoints that are leaving its answers.
 type TransferredName struct {
 	Name    dnszone.Name
 	Edition *policy.ZoneVersion // the version of the name's zone
 	Service *policy.Service
 	Leaving map[string]*policy.Endpoint // the service's endpoints that the query names, by ID
-
-	// Others holds the rest of them.
-	//
-	// Deprecated: Windows follow addresses, so the other endpoints no longer matter.
-	Others []*policy.Endpoint
 }
 
 // TransferredNames iterates over the transferred names whose services use one of the endpoints in a TTL window query.
@@ -36,7 +31,7 @@ func TransferredNames(s *policy.State, q policy.WindowQuery) iter.Seq[Transferre
 			for _, name := range svc.Owners() {
 				if flat := s.Flats.Ref(name.Key()); flat != nil && more {
 					c := TransferredName{Name: name, Edition: s.Editions.Ref(flat.Zone.Key()), Service: svc}
-					c.splitEndpoints(s, leaving)
+					c.findLeaving(s, leaving)
 					more = len(c.Leaving) == 0 || !c.Edition.Transferred() || yield(c)
 				}
 			}
@@ -44,8 +39,8 @@ func TransferredNames(s *policy.State, q policy.WindowQuery) iter.Seq[Transferre
 	}
 }
 
-// splitEndpoints sorts the service's outside endpoints into c.Leaving and c.Others.
-func (c *TransferredName) splitEndpoints(s *policy.State, leaving map[string]bool) {
+// findLeaving sets c.Leaving to those of the service's outside endpoints that are leaving.
+func (c *TransferredName) findLeaving(s *policy.State, leaving map[string]bool) {
 	c.Leaving = map[string]*policy.Endpoint{}
 	for pool := range s.PoolsOf(c.Service.OutsideService()) {
 		o, _ := s.Pools.Get(pool)
@@ -53,8 +48,6 @@ func (c *TransferredName) splitEndpoints(s *policy.State, leaving map[string]boo
 			e := &o.Spec.Endpoints[i]
 			if id := policy.EndpointID(pool, e.Name); leaving[id] {
 				c.Leaving[id] = e
-			} else {
-				c.Others = append(c.Others, e)
 			}
 		}
 	}

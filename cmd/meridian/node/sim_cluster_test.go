@@ -138,7 +138,7 @@ func (j *simJudge) replicate() {
 			continue
 		}
 		for _, s := range j.states[v.applied:] {
-			v.journal.Append(s.Index, []byte{0}, s)
+			v.journal.Append(s.Index, []byte{0}, s, 0)
 		}
 		v.applied = len(j.states)
 		v.applyState(j.states[v.applied-1])

@@ -120,7 +120,7 @@ func (n *simNode) runStore(joins, found bool) {
 	cfg := raftstore.Config{
 		Dir: n.data.Path(datadir.RaftDir), ServerID: n.id, LocalAddr: n.m.name, Streams: n.port, Calls: n.port, Logger: n.log, Clocks: n.m.clocks,
 		Bootstrap: first, Initial: n.journal.Initial, Joined: joins, Hold: !found,
-		OnCommit:      func(c raftstore.Commit) { n.journal.Append(c.Index, c.Data, c.State) },
+		OnCommit:      func(c raftstore.Commit) { n.journal.Append(c.Index, c.Data, c.State, 0) },
 		OnRestore:     n.journal.Replace,
 		PromoteStable: 300 * time.Millisecond,
 	}

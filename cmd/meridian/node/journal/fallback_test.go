@@ -19,7 +19,7 @@ func TestSearchFindsTheLastUsableState(t *testing.T) {
 		j, _ := mustOpen(t, dir)
 		withRunning(t, j, func(ctx context.Context) {
 			for i := from; i < to; i++ {
-				j.Append(states[i].Index, data[i], states[i])
+				j.Append(states[i].Index, data[i], states[i], 0)
 				if _, err := j.Wait(ctx, states[i].Index); err != nil {
 					t.Fatal(err)
 				}

@@ -22,7 +22,7 @@ func TestSlowChangesStartAGeneration(t *testing.T) {
 		states, data := makeChanges(t, policy.NewState(), 12)
 		withRunning(t, j, func(context.Context) {
 			for i, s := range states {
-				j.AppendTimed(s.Index, data[i], s, minLogWork/4)
+				j.Append(s.Index, data[i], s, minLogWork/4)
 				synctest.Wait()
 
 				if bases, _ := j.generations(); bases[0] != states[i/5*5].Index {
@@ -60,13 +60,13 @@ func TestChangesDuringANewGeneration(t *testing.T) {
 
 			withRunning(t, j, func(context.Context) {
 				for i, took := range []time.Duration{0, time.Minute, 0} {
-					j.AppendTimed(states[i].Index, data[i], states[i], took)
+					j.Append(states[i].Index, data[i], states[i], took)
 					wantOnDisk(i)
 				}
 
 				finish <- failure
 				wantOnDisk(2)
-				j.Append(states[3].Index, data[3], states[3])
+				j.Append(states[3].Index, data[3], states[3], 0)
 				wantOnDisk(3)
 			})
 

@@ -123,14 +123,9 @@ func (j *Journal) path(kind string, index uint64) string {
 	return filepath.Join(j.dir, fmt.Sprintf("%s-%016x", kind, index))
 }
 
-// Append is like AppendTimed, for a change that took no time to speak of.
-func (j *Journal) Append(index uint64, data []byte, s *policy.State) {
-	j.AppendTimed(index, data, s, 0)
-}
-
-// AppendTimed queues a committed change, given with the state after it and the time that it took to apply. It does not
+// Append queues a committed change, given with the state after it and the time that it took to apply. It does not
 // wait for the disk.
-func (j *Journal) AppendTimed(index uint64, data []byte, s *policy.State, took time.Duration) {
+func (j *Journal) Append(index uint64, data []byte, s *policy.State, took time.Duration) {
 	j.mu.Lock()
 	if j.state == nil || j.state.Epoch < s.Epoch || (j.state.Epoch == s.Epoch && j.state.Index < index) {
 		j.state = s

@@ -84,7 +84,7 @@ func TestReopenGivesTheLastCommitted(t *testing.T) {
 	states, data := makeChanges(t, policy.NewState(), 50)
 	withRunning(t, j, func(ctx context.Context) {
 		for i, s := range states {
-			j.Append(s.Index, data[i], s)
+			j.Append(s.Index, data[i], s, 0)
 			if i%10 == 0 {
 				if _, err := j.Wait(ctx, s.Index); err != nil {
 					t.Fatal(err)
@@ -116,7 +116,7 @@ func TestJournalStaysInProportionToTheState(t *testing.T) {
 			if s, _, err = change.Apply(s, s.Index+1, c); err != nil {
 				t.Fatal(err)
 			}
-			j.Append(s.Index, data, s)
+			j.Append(s.Index, data, s, 0)
 			if _, err := j.Wait(ctx, s.Index); err != nil {
 				t.Fatal(err)
 			}
@@ -147,7 +147,7 @@ func TestTornTail(t *testing.T) {
 	states, data := makeChanges(t, policy.NewState(), 3)
 	withRunning(t, j, func(ctx context.Context) {
 		for i, s := range states {
-			j.Append(s.Index, data[i], s)
+			j.Append(s.Index, data[i], s, 0)
 			if _, err := j.Wait(ctx, s.Index); err != nil {
 				t.Fatal(err)
 			}
@@ -186,7 +186,7 @@ func TestDamagedBase(t *testing.T) {
 	j, _ := mustOpen(t, dir)
 	withRunning(t, j, func(ctx context.Context) {
 		for i, s := range first {
-			j.Append(s.Index, data[i], s)
+			j.Append(s.Index, data[i], s, 0)
 			if _, err := j.Wait(ctx, s.Index); err != nil {
 				t.Fatal(err)
 			}
@@ -200,7 +200,7 @@ func TestDamagedBase(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i, s := range more {
-			j.Append(s.Index, data[i], s)
+			j.Append(s.Index, data[i], s, 0)
 		}
 	})
 
@@ -221,7 +221,7 @@ func TestNoReplayAcrossReplace(t *testing.T) {
 	j, _ := mustOpen(t, dir)
 	withRunning(t, j, func(ctx context.Context) {
 		for i := range 3 {
-			j.Append(states[i].Index, data[i], states[i])
+			j.Append(states[i].Index, data[i], states[i], 0)
 			if _, err := j.Wait(ctx, states[i].Index); err != nil {
 				t.Fatal(err)
 			}
@@ -231,7 +231,7 @@ func TestNoReplayAcrossReplace(t *testing.T) {
 		if _, err := j.Wait(ctx, states[7].Index); err != nil {
 			t.Fatal(err)
 		}
-		j.Append(states[8].Index, data[8], states[8])
+		j.Append(states[8].Index, data[8], states[8], 0)
 	})
 
 	_, s := mustOpen(t, dir)
@@ -254,7 +254,7 @@ func TestRecoversFromWriteFailure(t *testing.T) {
 	}
 
 	withRunning(t, j, func(ctx context.Context) {
-		j.Append(states[0].Index, data[0], states[0])
+		j.Append(states[0].Index, data[0], states[0], 0)
 		for {
 			if _, _, err := j.Durable(); err != nil {
 				break
@@ -268,7 +268,7 @@ func TestRecoversFromWriteFailure(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		j.Append(states[1].Index, data[1], states[1])
+		j.Append(states[1].Index, data[1], states[1], 0)
 		if _, err := j.Wait(ctx, states[1].Index); err != nil {
 			t.Fatal(err)
 		}
@@ -292,7 +292,7 @@ func TestDeletedJournalIsWrittenAgain(t *testing.T) {
 				}
 			}
 
-			j.Append(s.Index, data[i], s)
+			j.Append(s.Index, data[i], s, 0)
 			if _, err := j.Wait(ctx, s.Index); err != nil {
 				t.Fatal(err)
 			}
@@ -310,7 +310,7 @@ func TestHighestIndexAfterDamage(t *testing.T) {
 	j, _ := mustOpen(t, dir)
 	withRunning(t, j, func(ctx context.Context) {
 		for i, s := range states {
-			j.Append(s.Index, data[i], s)
+			j.Append(s.Index, data[i], s, 0)
 			if _, err := j.Wait(ctx, s.Index); err != nil {
 				t.Fatal(err)
 			}
@@ -360,7 +360,7 @@ func TestLostFiles(t *testing.T) {
 	j, _ := mustOpen(t, dir)
 	withRunning(t, j, func(ctx context.Context) {
 		for i, s := range states {
-			j.Append(s.Index, data[i], s)
+			j.Append(s.Index, data[i], s, 0)
 			if _, err := j.Wait(ctx, s.Index); err != nil {
 				t.Fatal(err)
 			}
@@ -410,7 +410,7 @@ func TestDiscard(t *testing.T) {
 	j, _ := mustOpen(t, dir)
 	withRunning(t, j, func(ctx context.Context) {
 		for i := range 3 {
-			j.Append(states[i].Index, data[i], states[i])
+			j.Append(states[i].Index, data[i], states[i], 0)
 		}
 		if _, err := j.Wait(ctx, states[2].Index); err != nil {
 			t.Fatal(err)
@@ -424,7 +424,7 @@ func TestDiscard(t *testing.T) {
 
 	withRunning(t, j, func(ctx context.Context) {
 		j.Replace(states[1]) // older than the discarded state
-		j.Append(states[2].Index, data[2], states[2])
+		j.Append(states[2].Index, data[2], states[2], 0)
 		if _, err := j.Wait(ctx, states[2].Index); err != nil {
 			t.Fatal(err)
 		}

@@ -43,9 +43,6 @@ type Problems struct {
 
 	Unreported []string // from [assess.Assessment.Unheard]
 	NoStandby  []string // the keys of open problems for whose pools [assess.Assessment.LacksStandby] holds
-
-	// Deprecated: Use Findings.
-	Overloads []assess.Finding
 }
 
 // watched is a problem that fires, or may soon.
@@ -98,13 +95,7 @@ func findingKind(v notification.Notice) (assess.Kind, bool) {
 
 // notifiable returns the findings that call for a notice.
 func (p Problems) notifiable() []assess.Finding {
-	list := slices.Clone(p.Findings)
-	for _, f := range p.Overloads {
-		f.Code = assess.Overloaded
-		list = append(list, f)
-	}
-
-	return slices.DeleteFunc(list, func(f assess.Finding) bool {
+	return slices.DeleteFunc(slices.Clone(p.Findings), func(f assess.Finding) bool {
 		return f.Code.Kind().NoticeKey == "" || f.Severity == policy.SeverityNote || f.Planned
 	})
 }

@@ -235,7 +235,7 @@ func (m *Manager) runStore(outer context.Context) error {
 		Bootstrap: bootstrap, Initial: initial, Joined: joined, Hold: bootstrap == nil, Multiplier: m.Config.Cluster.RaftMultiplier,
 		Edge: m.Config.Edge,
 		OnCommit: func(c raftstore.Commit) {
-			m.Journal.AppendTimed(c.Index, c.Data, c.State, c.Took)
+			m.Journal.Append(c.Index, c.Data, c.State, c.Took)
 			m.OnCommit(c.State)
 		},
 		OnRestore: func(s *policy.State) {
