@@ -71,10 +71,9 @@ func TestTruncatedReportsClaimNoClosedWindow(t *testing.T) {
 		departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", 40, 64),
 		departure("endpoint/db/a", policy.DeparturePromotion, "pool/db", 41, 64),
 	}}
-	notes := FailureNotes{First: map[int64]int64{at(64): at(60)}}
 
 	promotions, _ := Promotions(upSince(200), d, at(300))
-	notes.AddFirstFailure(&promotions[0])
+	AddFirstFailure(&promotions[0], at(60))
 
 	if v := promotions[0]; v.At.Closed != 0 || v.Reached != 0 || v.Cut || v.Problem == "" || !OutageOf(&v).AtLeast {
 		t.Errorf("got %+v, want a lower bound and its reason", v)

@@ -144,3 +144,12 @@ func asFollowed(list []policy.Departure) []policy.Departure {
 	}
 	return list
 }
+
+// AddFirstFailure adds the time of the old primary's first failed probe to the report of a promotion, unless it is 0. A
+// report with a problem is truncated, and its total must remain a lower bound.
+func AddFirstFailure(v *policy.EvacuationReport, first int64) {
+	if first != 0 && first <= v.At.Decided && v.Problem == "" {
+		v.At.First = first
+		v.Timeline = slices.Insert(v.Timeline, 0, policy.DrillNote{At: first, Phase: "failing", Text: "the first probe failed"})
+	}
+}

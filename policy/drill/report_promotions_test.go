@@ -23,7 +23,7 @@ func TestPromotionIsDatedWhenTheWritersMoved(t *testing.T) {
 	}}}
 	reports, _ := Promotions(policy.NewState(), d, reunion.Add(time.Minute).UnixNano())
 	v := &reports[0]
-	(&FailureNotes{First: map[int64]int64{v.At.Decided: time.Unix(1000, 0).UnixNano()}}).AddFirstFailure(v)
+	AddFirstFailure(v, time.Unix(1000, 0).UnixNano())
 
 	got := Markdown(v)
 	for _, want := range []string{"53s after the first failure, for the clients of west", "east missed the decision", "the leader adopted the promotion"} {

@@ -104,8 +104,7 @@ func (d *Runner) reportPromotions(ctx context.Context) {
 
 	due, pending := drill.Promotions(s, all, d.Clock())
 	for _, v := range due {
-		noted := drill.FailureNotes{First: map[int64]int64{v.At.Decided: d.onsets[promotion{v.Targets[0], v.At.Decided}]}}
-		noted.AddFirstFailure(&v)
+		drill.AddFirstFailure(&v, d.onsets[promotion{v.Targets[0], v.At.Decided}])
 		d.putFailover(ctx, d.Incidents.Explain(v))
 	}
 

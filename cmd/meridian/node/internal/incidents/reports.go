@@ -195,8 +195,7 @@ func (r *Recorder) Explain(v policy.EvacuationReport) (explained policy.Evacuati
 	for _, in := range st.incidents {
 		if at := slices.IndexFunc(in.failures, failed); at >= 0 {
 			if v.At.First == 0 { // the leader saw no probe fail, as after a promotion that nodes followed without one
-				notes := drill.FailureNotes{First: map[int64]int64{v.At.Decided: in.failures[at].First}}
-				notes.AddFirstFailure(&v)
+				drill.AddFirstFailure(&v, in.failures[at].First)
 			}
 			return (&reporter{account: r.account(st, in)}).explain(v)
 		}
