@@ -147,7 +147,7 @@ check-ui: $(if $(NPM),web/ui/node_modules/.installed) ## only the checks of the 
 
 # After the quick suite, the gate runs the tests that call tier.Gate, in the packages of MARKED.
 MARKED = $(call mentioning,^\s*tier\.Gate\W)
-GATE_TESTS = $(shell awk -F '[ (]' '/^func / { name = $$2 } /^\ttier\.Gate/ { print name }' $(wildcard $(MARKED:%=%/*_test.go)))
+GATE_TESTS = $(shell awk -F '[^A-Za-z0-9_]' '/^func / { name = $$2 } /^\ttier\.Gate/ { print name }' $(wildcard $(MARKED:%=%/*_test.go)))
 ONLY_MARKED = -run '$(subst $() ,|,$(GATE_TESTS:%=^%$$))'
 
 # The gate runs these with the race detector, and the long tier every package that starts goroutines.

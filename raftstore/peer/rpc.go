@@ -201,7 +201,7 @@ func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 
 	fn := handlers[name]
 	if !ok || fn == nil || r.Method != http.MethodPost {
-		writeError(w, apierr.Errorf(apierr.NotFound, "this node does not support the call %q; it may run an older version or be starting", name))
+		writeError(w, apierr.Errorf(apierr.NotFound, "this node does not support the call %q; it may be starting, or run the previous release", name))
 		return
 	}
 

@@ -32,7 +32,6 @@ func worldsPerKind() int {
 // compare runs worlds of every kind with and without a key of the monitor, and calls check with the mean percentages of
 // failed requests. Three quarters of the worlds have another key in both runs.
 func compare(t *testing.T, key, other string, check func(t *testing.T, k kind, with, without float64)) {
-	tier.NotQuick(t) // one world of each kind would say too little
 	if raceDetector {
 		t.Skip("the race detector makes this ten times slower; run make test-slow")
 	}
