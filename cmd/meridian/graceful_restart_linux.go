@@ -17,7 +17,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // firstInheritedFD is the first file descriptor after standard input, output and error.
@@ -47,15 +46,10 @@ func featureLevelOf(program string) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("%s version: %w", program, err)
 	}
-	if json.Unmarshal(out, &version) == nil && version.FeatureLevel > 0 {
-		return version.FeatureLevel, nil
+	if json.Unmarshal(out, &version) != nil || version.FeatureLevel == 0 {
+		return 0, fmt.Errorf("%s version names none, so it is too old; install a newer release", program)
 	}
-
-	// Two releases can take over but do not state their level. The later one added the command capacity.
-	if exec.CommandContext(ctx, program, "capacity", "--help").Run() == nil {
-		return feature.Forecasts, nil
-	}
-	return feature.Guards, nil
+	return version.FeatureLevel, nil
 }
 
 // startSuccessor starts the new process with this one's arguments and sockets, and returns a connection to it.

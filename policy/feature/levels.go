@@ -56,7 +56,6 @@ const (
 	Findings    = 14 // safety rules and ramps do not count an unreliable endpoint as healthy
 	Outages     = 14 // drills simulate outages, and the leader judges every drill by where the clients are
 	KeepNames   = 14 // the safety rule maxRemoved, the record of large losses of names, and trials of checks
-	Incidents   = 14 // the reports of failovers begin with a summary of their incidents
 
 	// Level 15 has a name for each of its subjects.
 	Addresses  = 15 // each address of an endpoint has verdicts of its own
@@ -79,14 +78,12 @@ const (
 	Subjects        = 16 // two logins with one issuer and subject are one person
 	ProbedNames     = 16 // a change to the name that a pool's probes ask for needs the scopes of the pool and its secrets
 	KeptEntries     = 16 // each writer's newest audit entries outlast a flood of others
-	RelayedKeys     = 16 // a node that relays a PagerDuty event adds the routing key
 	NAT64           = 16 // flattening leaves out NAT64 addresses, also those in the cluster's own zones
 	LiveEndpoints   = 16 // a restore leaves registered endpoints as they are
 	GradualMoves    = 16 // shares, steps and ramps divide the clients, instead of being weights inside a pool
 	LiveHints       = 16 // the hints in an endpoint's SVCB and HTTPS records leave out its dead addresses
 	Banners         = 16 // TCP monitors can send data and expect a reply
 	MultiPrimary    = 16 // the members of a Galera cluster are not rivals, and verdicts mark a role that is only assumed
-	DistantTimeouts = 16 // the verdict on a failure rate says if only distant vantages time out
 	DivergedRivals  = 16 // a rival that lacks the primary's writes does not take over when the primary fails
 	Receipts        = 16 // the state records what each receiver has accepted, and which are failing
 	RemovedFailures = 16 // an audit entry lists the endpoints that were down when its change removed them
@@ -103,7 +100,6 @@ const (
 	Relapses     = 17 // verdicts record relapses, and clients are spread over destinations that fail in turn
 	AliasDrains  = 17 // a drain that gives way counts in the choice between a service's hostnames and its addresses
 	Memory       = 17 // nodes announce their memory
-	Lookups      = 17 // health reports say at which addresses a hostname fails
 
 	Promotions = 17 // the leader adopts the promotions that nodes followed without it
 

@@ -28,7 +28,7 @@ func adminClient(cfg *node.Config) (*api.Client, error) {
 
 	if err != nil {
 		if token, _ = node.AdminToken(cfg.DataDir); token == "" {
-			return nil, fmt.Errorf("the node gives root no access; see its log, or reload it if it runs an earlier version: %w", err)
+			return nil, fmt.Errorf("the node gives root no access; see its log: %w", err)
 		}
 	}
 	return nodeClient(cfg, token)

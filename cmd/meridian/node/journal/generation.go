@@ -120,7 +120,7 @@ func (j *Journal) startGeneration(s *policy.State) error {
 		err = atomicfile.SyncDir(j.dir)
 	}
 	if err == nil && j.file != nil {
-		err = j.file.Truncate(oldEnd) // earlier releases go on to the next log only from the index of its base
+		err = j.file.Truncate(oldEnd) // the later changes have moved to the new log
 	}
 
 	j.closeLog()

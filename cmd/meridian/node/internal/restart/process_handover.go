@@ -31,7 +31,7 @@ type Config struct {
 }
 
 // Requiring returns a copy of c that refuses to start a binary below the cluster's feature level. Such a process could
-// not apply the log, and would serve frozen data. The old process must check, because released binaries do not.
+// not apply the log, and would serve frozen data. The old process must check, because the new one may be too old to.
 func (c Config) Requiring(clusterLevel func() int) Config {
 	start := c.Start
 	if c.Level == nil {
