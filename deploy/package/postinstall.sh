@@ -47,9 +47,9 @@ main_pid() {
 	systemctl show --property MainPID --value meridian.service
 }
 
-# The node owns this file, so root follows no link there, and prints no control characters.
-print_reload_error() {
-	dd if=/var/lib/meridian/reload-error iflag=nofollow,nonblock bs=4096 count=1 2>/dev/null | tr -d '\000-\011\013-\037'
+# The node owns this file, so root follows no link there.
+read_reload_error() {
+	dd if=/var/lib/meridian/reload-error iflag=nofollow,nonblock bs=4096 count=1 2>/dev/null
 }
 
 # A failure leaves the package installed, so that it holds up no other upgrade.
@@ -62,18 +62,24 @@ upgrade_running_node() {
 
 	if can_hand_over "$pid"; then
 		control reload meridian.service && return 0
-		print_reload_error >&2
+		error=$(read_reload_error || true)
 		action=reload
 	else
 		# Unlike a reload, a restart with a broken file or beside an old voter would leave no node.
-		/usr/bin/meridian serve --check && control restart meridian.service && return 0
+		error=$(timeout 60 /usr/bin/meridian serve --check 2>&1) && control restart meridian.service && return 0
 		action=restart
 	fi
 
-	if [ "$(main_pid)" = "$pid" ]; then
-		echo "Meridian's old version is still running. Correct the error, and then run: systemctl $action meridian" >&2
-	else
+	# The text can come from the node's files, so root prints no control characters.
+	[ -z "$error" ] || printf '%s\n' "$error" | tr -d '\000-\011\013-\037' >&2
+
+	if [ "$(main_pid)" != "$pid" ]; then
 		echo "Meridian could not $action into the new version. See: journalctl -u meridian" >&2
+	elif [ "${error#*release by release}" != "$error" ]; then
+		echo "Meridian's old version is still running, but the node stays down after its next restart. Install the" >&2
+		echo 'old package again, or run "systemctl stop meridian" on all nodes, and then "systemctl start meridian".' >&2
+	else
+		echo "Meridian's old version is still running. Correct the error, and then run: systemctl $action meridian" >&2
 	fi
 }
 

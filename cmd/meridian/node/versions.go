@@ -12,7 +12,7 @@ import (
 // CheckVersions returns an error if this is the first start of this version on the data of a node or agent, and a voter
 // that is too old is running. It changes nothing. Call it before [New] or [NewAgent], and then call [RecordStart].
 func CheckVersions(ctx context.Context, cfg Config) error {
-	if err := versions.CheckStart(ctx, datadir.New(cfg.DataDir), cfg.Cluster.Join); err != nil {
+	if err := versions.CheckStart(ctx, datadir.New(cfg.DataDir), cfg.Cluster); err != nil {
 		return fmt.Errorf("the upgrade is refused, and the data is untouched: %w", err)
 	}
 	return nil

@@ -45,7 +45,9 @@ func TestFaultVersionIsSkipped(t *testing.T) {
 	f.awaitRefusal(1, from, "ns1", "ns2", "ns3")
 
 	joiner := f.addMachine(fmt.Sprintf("join: [%q]", f.Nodes[0].ClusterAddr))
-	f.startRefused(joiner, "ns1", "ns2", "ns3")
+	f.Start(joiner)
+	f.awaitRefusal(joiner, 0, "ns1", "ns2", "ns3")
+	f.stop(joiner)
 	f.Nodes = f.Nodes[:joiner]
 	if st := f.status(0); len(st.Members) != 3 {
 		t.Errorf("after a refused join, the members are %+v", st.Members)
@@ -111,11 +113,7 @@ func (f *faultCluster) status(i int) (st policy.ClusterStatus) {
 // startRefused starts node i, which must fail because of the given voters.
 func (f *faultCluster) startRefused(i int, voters ...string) {
 	f.T.Helper()
-	p, from := f.Nodes[i], int64(0)
-	if p.Log != nil {
-		from = f.logSize(i)
-	}
-
+	p, from := f.Nodes[i], f.logSize(i)
 	f.Start(i)
 	f.awaitRefusal(i, from, voters...)
 	<-p.Exited

@@ -58,7 +58,7 @@ var nodeImports = importRules{
 	component + "timing":          {"policy", "cmd/meridian/node/cadence"},
 	component + "traffic":         {"policy/assess", "dnsserver", "policy", "policy/capacity", "policy/change", "policy/geo", "policy/snapshot", "raftstore/peer", component + "datadir", component + "find", component + "rpc", component + "timing"},
 	component + "transfers":       {"dnsserver", "dnsserver/tsig", "dnsserver/xfrout", "policy", "policy/change", "policy/edition", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/crashloop", "cmd/meridian/node/secondary", component + "find", component + "leader", component + "publish", component + "rpc", component + "timing"},
-	component + "versions":        {"policy", "raftstore/peer", "cmd/meridian/node/journal", component + "datadir", component + "find", component + "trust"},
+	component + "versions":        {"policy", "raftstore/peer", "cmd/meridian/node/journal", component + "datadir", component + "find", component + "nodeconfig", component + "trust"},
 	component + "vantage":         {"policy", "policy/health", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", "cmd/meridian/node/history", component + "find", component + "nodeconfig", component + "rpc", component + "timing", "cmd/meridian/internal/resolver"},
 	component + "window":          {"cmd/meridian/internal/dnsaddr", "dnsserver", "policy", "policy/change", "policy/edition", "policy/snapshot", "policy/wording", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/metrics", component + "datadir", component + "find", component + "publish", component + "rpc", component + "stops", component + "timing"},
 }

@@ -67,7 +67,7 @@ func (a *Agent) obtainIdentity(ctx context.Context) error {
 		return err
 	}
 
-	if err := versions.CheckStart(ctx, a.dir, a.cfg.Cluster.Join); err != nil {
+	if err := versions.CheckStart(ctx, a.dir, a.cfg.Cluster); err != nil {
 		return fmt.Errorf("%w; this agent remains a member until you run meridian cluster remove %s", err, a.cfg.Node)
 	}
 	versions.RecordStart(a.dir, a.log)

@@ -16,8 +16,8 @@ import (
 // it.
 type UpgradeTimer struct {
 	Delay time.Duration
-	// Floor is the level of the previous release. A cluster below it rises to it as soon as every member runs this
-	// version, because waiting would only allow a downgrade to a release that cannot run beside this one.
+	// Floor is the level of the previous release. A cluster below it rises to it as soon as every member supports
+	// this version's, because waiting would only allow a downgrade to a release that cannot run beside this one.
 	Floor int
 
 	mu        sync.Mutex
@@ -52,7 +52,7 @@ func (u *UpgradeTimer) RaisedIn(s *policy.State, now time.Time) *units.Duration 
 func (d *Duties) raiseFeatureLevel(ctx context.Context) {
 	s := d.State()
 	if level, in := d.Upgrade.Update(s, time.Now()); s.Cluster.ID != "" && level > s.Feature && in == 0 {
-		d.Log.Info("raised the cluster's feature level: every member has supported it for long enough", "from", s.Feature, "to", level)
+		d.Log.Info("raising the cluster's feature level, because every member supports it", "from", s.Feature, "to", level)
 		d.TryCommit(ctx, change.RaiseFeature{Level: level})
 	}
 }

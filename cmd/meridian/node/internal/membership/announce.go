@@ -11,7 +11,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -109,10 +108,8 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		return nil, apierr.Errorf(apierr.Unavailable, "node %s asked to update its details, such as its addresses, but this node cannot record them: either the cluster has no leader, or the sender is not a known member; see meridian cluster status", from)
 	}
 
-	if member.Feature < feature.Previous { // it was downgraded, which its record does not show
-		if err := m.Versions.Check(ctx, record); err != nil {
-			return nil, err
-		}
+	if err := m.Versions.CheckAnnounced(&record, member.Feature); err != nil {
+		return nil, err
 	}
 
 	// Members may not set these themselves.

@@ -62,6 +62,13 @@ func (m *Manager) joinCluster(ctx context.Context, id string) error {
 
 		text := err.Error()
 		m.problemText.Store(&text)
+		if errors.Is(err, versions.ErrTooOld) {
+			// Each attempt adds a member and removes it again, and a supervisor would restart a node that exits.
+			m.Log.Error("this node does not join; restart it once the cluster is upgraded", "error", err)
+			<-ctx.Done()
+			return true, ctx.Err()
+		}
+
 		m.Log.Warn("this node has not joined yet; retrying", "error", err)
 		return false, err
 	})
@@ -213,5 +220,5 @@ func (m *Manager) ShouldStopJoining(err error, began time.Time) bool {
 // JoinFailedPermanently reports whether a join error is permanent, given when the attempts began.
 func JoinFailedPermanently(err error, began time.Time) bool {
 	kind := apierr.KindOf(err)
-	return kind == apierr.Invalid || errors.Is(err, versions.ErrTooOld) || (kind == apierr.Conflict && time.Since(began) > LabelConflictTimeout)
+	return kind == apierr.Invalid || (kind == apierr.Conflict && time.Since(began) > LabelConflictTimeout)
 }

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/singleflight"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -15,6 +17,7 @@ import (
 
 const (
 	askAgainAfter = 2 * time.Second  // so that an upgraded member is soon let in
+	retryAfter    = 10 * time.Second // if the member has not replied, so that few of its calls wait for the timeout
 	forgetAfter   = 15 * time.Second // if the member no longer replies
 )
 
@@ -27,6 +30,7 @@ type Guard struct {
 	Disconnect func(id string) // closes the open connections to a member
 	Log        *slog.Logger
 
+	asking  singleflight.Group // by member ID
 	mu      sync.Mutex
 	replies map[string]reply // by member ID
 }
@@ -34,40 +38,77 @@ type Guard struct {
 // A reply is what a member last said of itself.
 type reply struct {
 	Running
-	at time.Time
+	at      time.Time // zero if it has never replied
+	nextAsk time.Time
 }
 
 // shutsOut reports whether the reply is recent, and names a version that is too old.
 func (r reply) shutsOut() bool { return r.isTooOld() && time.Since(r.at) < forgetAfter }
 
-// Screen returns an error if the member with an ID is too old. It implements [peer.Config.Screen].
-func (g *Guard) Screen(ctx context.Context, id string) error {
-	record := g.State().Members.Ref(id)
-	if record == nil || (record.Feature >= feature.Previous && !g.lastReply(id).shutsOut()) {
+// rejection returns the error for a member that the reply shuts out, or nil.
+func (r reply) rejection() error {
+	if !r.shutsOut() {
 		return nil
 	}
-	return g.Check(ctx, *record)
+	return fmt.Errorf("%s is rejected, because %w; restart it on the cluster's version", describe([]Running{r.Running}), ErrTooOld)
 }
 
-// Check is like Screen, but asks whatever the member's record says. A member that cannot be asked passes, because one
-// that was upgraded together with this node must not be lost to a link that works in one direction.
-func (g *Guard) Check(ctx context.Context, m policy.Member) error {
-	if m.ID == g.ID() {
+// Screen returns an error if the member with an ID is too old. It implements [peer.Config.Screen].
+//
+// A member that cannot be asked passes, because one that was upgraded together with this node must not be lost to a link
+// that works in one direction.
+func (g *Guard) Screen(ctx context.Context, id string) error {
+	record := g.State().Members.Ref(id)
+	if record == nil || id == g.ID() || (record.Feature >= feature.Previous && !g.lastReply(id).shutsOut()) {
 		return nil
 	}
 
-	if time.Since(g.lastReply(m.ID).at) >= askAgainAfter {
-		// A caller that is in a hurry must not let an old member in.
-		if running, err := g.Ask(context.WithoutCancel(ctx), m); err == nil {
-			running.Node, running.Voter = m.Node, m.Voter
-			g.record(m.ID, running)
-		}
+	_, _, _ = g.asking.Do(id, func() (any, error) {
+		g.refresh(context.WithoutCancel(ctx), record) // a caller that is in a hurry must not let an old member in
+		return nil, nil
+	})
+	return g.lastReply(id).rejection()
+}
+
+// CheckAnnounced returns an error if a member announces a level that is too low, and then shuts it out. Its record does
+// not show that it was downgraded.
+func (g *Guard) CheckAnnounced(record *policy.Member, level int) error {
+	if level >= feature.Previous {
+		return nil
 	}
 
-	if last := g.lastReply(m.ID); last.shutsOut() {
-		return fmt.Errorf("%s is rejected, because %w; restart it on the cluster's version", describe([]Running{last.Running}), ErrTooOld)
+	g.record(record, Running{Version: g.lastReply(record.ID).Version, Level: level})
+	return g.lastReply(record.ID).rejection()
+}
+
+// refresh asks a member what it runs, if that is due.
+func (g *Guard) refresh(ctx context.Context, m *policy.Member) {
+	if time.Now().Before(g.lastReply(m.ID).nextAsk) {
+		return
 	}
-	return nil
+
+	running, err := g.Ask(ctx, *m)
+	if err != nil {
+		g.update(m.ID, func(r *reply) { r.nextAsk = time.Now().Add(retryAfter) })
+		return
+	}
+	g.record(m, running)
+}
+
+// record keeps a member's reply, and disconnects the member if that shuts it out.
+func (g *Guard) record(m *policy.Member, running Running) {
+	running.Node, running.Voter = m.Node, m.Voter
+
+	var wasOut bool
+	g.update(m.ID, func(r *reply) {
+		wasOut = r.shutsOut()
+		*r = reply{running, time.Now(), time.Now().Add(askAgainAfter)}
+	})
+
+	if running.isTooOld() && !wasOut {
+		g.Log.Error("rejecting a member, because "+ErrTooOld.Error(), "member", running.Node, "version", running.Version)
+		g.Disconnect(m.ID)
+	}
 }
 
 func (g *Guard) lastReply(id string) reply {
@@ -76,20 +117,16 @@ func (g *Guard) lastReply(id string) reply {
 	return g.replies[id]
 }
 
-// record keeps a member's reply, and disconnects the member if that shuts it out.
-func (g *Guard) record(id string, running Running) {
+func (g *Guard) update(id string, edit func(*reply)) {
 	g.mu.Lock()
+	defer g.mu.Unlock()
+
 	if g.replies == nil {
 		g.replies = map[string]reply{}
 	}
-	wasOut := g.replies[id].shutsOut()
-	g.replies[id] = reply{running, time.Now()}
-	g.mu.Unlock()
-
-	if running.isTooOld() && !wasOut {
-		g.Log.Error("rejecting a member, because "+ErrTooOld.Error(), "member", running.Node, "version", running.Version)
-		g.Disconnect(id)
-	}
+	r := g.replies[id]
+	edit(&r)
+	g.replies[id] = r
 }
 
 // AddAlarm raises an alarm if members are being shut out.

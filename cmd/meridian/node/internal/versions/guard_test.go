@@ -115,12 +115,16 @@ func TestGuardFollowsAMember(t *testing.T) {
 		g.expect(t, "after a lost reply", true)
 
 		g.runs = feature.Latest
+		g.expect(t, "before it is asked again", true)
+		time.Sleep(retryAfter)
 		g.expect(t, "upgraded", false)
 
 		g.record.Feature, g.runs = feature.Latest, oldLevel
-		time.Sleep(askAgainAfter)
-		if err := g.Check(t.Context(), g.record); err == nil {
-			t.Error("Check passes a member that was downgraded")
+		if err := g.CheckAnnounced(&g.record, feature.Previous); err != nil {
+			t.Errorf("it announces the previous release's level: %v", err)
+		}
+		if err := g.CheckAnnounced(&g.record, oldLevel); err == nil {
+			t.Error("it passes although it announces a level that is too low")
 		}
 		time.Sleep(askAgainAfter)
 		g.expect(t, "downgraded", true)

@@ -32,15 +32,15 @@ func (r Running) isTooOld() bool { return r.Level < feature.Previous }
 
 // Ask asks the member at addr what it runs. Unless id is empty, the member must have that ID.
 func Ask(ctx context.Context, port *peer.Port, id, addr string) (r Running, err error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+
 	err = call(ctx, port, id, addr, peer.CallStatus, &r)
 	return r, err
 }
 
 // call makes a call with an empty request, whatever the member's version.
 func call(ctx context.Context, port *peer.Port, id, addr, name string, out any) error {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-
 	reply, err := port.CallUnscreened(ctx, id, addr, name, []byte("{}"))
 	if err != nil {
 		return err

@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/journal"
 	"github.com/meridian-gtm/meridian/policy"
@@ -20,22 +22,32 @@ import (
 // oldestLevel is the content of datadir.OldestPeerFile once this version has started.
 var oldestLevel = strconv.Itoa(feature.Previous)
 
+// assignmentTimeout is how long an agent's assignment may take, which can be large.
+const assignmentTimeout = 30 * time.Second
+
 // CheckStart returns an error if this version has not started on a data directory yet, and finds a running voter that
 // is too old. That includes the process which it would replace. It writes nothing, so that process may still be using
-// the directory. join holds the addresses in cluster.join.
-func CheckStart(ctx context.Context, dir *datadir.Dir, join []string) error {
-	if saved, _ := dir.Read(datadir.OldestPeerFile); string(saved) == oldestLevel {
-		return nil
-	}
-
+// the directory.
+func CheckStart(ctx context.Context, dir *datadir.Dir, cluster nodeconfig.Cluster) error {
 	identity, _ := dir.LoadIdentity("")
 	if identity == nil {
 		return nil // a member that joins checks then, and the start reports any damage
 	}
 
-	addrs := slices.Concat(join, trust.SavedAddrs(dir))
-	if s := storedState(dir); s != nil {
-		addrs = suspects(find.Voters(s, ""))
+	if saved, _ := dir.Read(datadir.OldestPeerFile); string(saved) == oldestLevel {
+		// An old version that was put back leaves the file as it is.
+		if own, err := Ask(ctx, peer.NewCaller(identity), identity.NodeID, cluster.Listen); err != nil || !own.isTooOld() {
+			return nil
+		}
+	}
+
+	// The roster is cheaper to read than the journal, but exists only from feature.MemberKeys.
+	addrs := trust.SavedAddrs(dir)
+	if len(addrs) == 0 {
+		addrs = cluster.Join
+		if s := storedState(dir); s != nil {
+			addrs = suspects(find.Voters(s, ""))
+		}
 	}
 	return checkAddrs(ctx, identity, addrs)
 }
@@ -114,6 +126,9 @@ func askEach[T any](addrs []string, ask func(addr string) (T, error)) (replies [
 
 // listVoters returns the voters' records from an agent's assignment.
 func listVoters(ctx context.Context, port *peer.Port, addr string) ([]policy.Member, error) {
+	ctx, cancel := context.WithTimeout(ctx, assignmentTimeout)
+	defer cancel()
+
 	var assignment struct {
 		Nodes []policy.Member `json:"nodes"`
 	}

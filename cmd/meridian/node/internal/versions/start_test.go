@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/journal"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -92,20 +93,20 @@ func TestCheckStart(t *testing.T) {
 			dir := newMemberDir(t, authority, "m1", c.agent)
 			other := startOther(t, authority, c.level, c.voter)
 
-			var join []string
+			var cluster nodeconfig.Cluster
 			if c.agent {
-				join = []string{other.Cluster}
+				cluster.Join = []string{other.Cluster}
 			} else {
 				storeMember(t, dir, other)
 			}
 
-			err := CheckStart(t.Context(), dir, join)
+			err := CheckStart(t.Context(), dir, cluster)
 			if errors.Is(err, ErrTooOld) != c.refused || (err != nil && !strings.Contains(err.Error(), "ns2")) {
 				t.Errorf("the first start: %v, want refused = %t", err, c.refused)
 			}
 
 			RecordStart(dir, discard)
-			if err := CheckStart(t.Context(), dir, join); err != nil {
+			if err := CheckStart(t.Context(), dir, cluster); err != nil {
 				t.Errorf("a later start: %v", err)
 			}
 		})
@@ -118,8 +119,21 @@ func TestCheckStartPassesStoppedVoters(t *testing.T) {
 
 	dir := newMemberDir(t, must(peer.NewAuthority("c1")), "m1", false)
 	storeMember(t, dir, policy.Member{ID: "m2", Node: "ns2", Cluster: listener.Addr().String(), Voter: true})
-	if err := CheckStart(t.Context(), dir, nil); err != nil {
+	if err := CheckStart(t.Context(), dir, nodeconfig.Cluster{}); err != nil {
 		t.Error(err)
+	}
+}
+
+// After a start of this version, an old one was put back, and is now to be replaced by a reload.
+func TestCheckStartAsksTheProcessThatItReplaces(t *testing.T) {
+	authority := must(peer.NewAuthority("c1"))
+	dir := newMemberDir(t, authority, "m2", false)
+	own := startOther(t, authority, oldLevel, true)
+	storeMember(t, dir, own)
+
+	RecordStart(dir, discard)
+	if err := CheckStart(t.Context(), dir, nodeconfig.Cluster{Listen: own.Cluster}); !errors.Is(err, ErrTooOld) {
+		t.Errorf("CheckStart = %v, want %v", err, ErrTooOld)
 	}
 }
 
