@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -27,13 +28,16 @@ type listedPackage struct {
 // path returns the import path relative to the module.
 func (p listedPackage) path() string { return strings.TrimPrefix(p.ImportPath, module) }
 
+var goList = sync.OnceValues(func() ([]byte, error) {
+	cmd := exec.Command("go", "list", "-json=ImportPath,Name,Doc,Dir,Imports", "./...")
+	cmd.Dir = root
+	return cmd.Output()
+})
+
 // listPackages returns every package of the module.
 func listPackages(t *testing.T) []listedPackage {
 	t.Helper()
-	cmd := exec.Command("go", "list", "-json=ImportPath,Name,Doc,Dir,Imports", "./...")
-	cmd.Dir = root
-
-	out, err := cmd.Output()
+	out, err := goList()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -189,11 +193,15 @@ func grepSource(t *testing.T, dir string, pattern *regexp.Regexp) map[string][]b
 
 	matches := map[string][]byte{}
 	for _, file := range files {
+		if strings.HasSuffix(file, "_test.go") {
+			continue
+		}
+
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if match := pattern.Find(text); match != nil && !strings.HasSuffix(file, "_test.go") {
+		if match := pattern.Find(text); match != nil {
 			matches[file] = match
 		}
 	}
