@@ -146,7 +146,7 @@ check-ui: $(if $(NPM),web/ui/node_modules/.installed) ## only the checks of the 
 	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'Skipped: the checks and unit tests of the UI, because Node.js 26 or npm is not installed.')
 
 # After the quick suite, the gate runs the tests that call tier.Gate, in the packages of MARKED.
-MARKED = $(call mentioning,^\s*tier\.Gate\W)
+MARKED = $(call folders,^\s*tier\.Gate\W,*_test.go)
 GATE_TESTS = $(shell awk -F '[^A-Za-z0-9_]' '/^func / { name = $$2 } /^\ttier\.Gate/ { print name }' $(wildcard $(MARKED:%=%/*_test.go)))
 ONLY_MARKED = -run '$(subst $() ,|,$(GATE_TESTS:%=^%$$))'
 
@@ -159,7 +159,7 @@ gate-tests: ## name the tests that are marked for the gate
 
 test-units: ## the gate: the unit tests that the quick suite leaves out
 	@$(TESTRUN) -units '$(filter $(NOT_QUICK),$(call tested,./...))' -- $(TEST_FLAGS) -short; first=$$?; \
-	$(TESTRUN) -units '$(filter-out $(BLACK_BOX),$(MARKED))' -- $(TEST_FLAGS) $(ONLY_MARKED) && exit $$first
+	$(call run_tests,$(filter-out $(BLACK_BOX),$(MARKED))) $(ONLY_MARKED) && exit $$first
 
 test-black-box: build ## the gate: the marked tests that start the built program
 	@$(call run_tests,$(filter $(BLACK_BOX),$(MARKED))) $(ONLY_MARKED)
@@ -244,8 +244,9 @@ rekey-test: ## rekey real nodes under queries, with the leader killed in each st
 	$(LONG) $(call black_box,e2e) -v -run TestRekey
 
 # stories returns the command that runs the UI's stories with the given flags, or says what they lack.
-stories = @if [ -n "$(NPM)" ] && command -v $${CHROMIUM:-chromium} >/dev/null; then cd web/ui && node stories/run.mjs $1; \
-	else echo 'Skipped: the stories of the UI, because Node.js 26 or chromium is not installed.'; fi
+stories = @if ! command -v $${CHROMIUM:-chromium} >/dev/null; then echo 'Skipped: the stories of the UI, because chromium is not installed.'; \
+	elif [ -z "$(NPM)" ]; then echo 'Skipped: the stories of the UI, because Node.js 26 is not installed.'; \
+	else cd web/ui && node stories/run.mjs $1; fi
 
 ui-stories: build $(if $(NPM),web/ui/node_modules/.installed) ## the gate's stories of the UI, with a real browser against a real demo (needs npm and chromium)
 	$(call stories,--short)

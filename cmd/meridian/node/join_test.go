@@ -12,11 +12,13 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Each misconfigured start fails with a message that gives the remedy, and leaves the cluster unchanged.
 func TestMisconfiguredStarts(t *testing.T) {
+	tier.Gate(t)
 	first := nodetest.NodeConfig(t, "ns1")
 	n1, _ := startNode(t, first)
 	nodetest.Eventually(t, "the cluster is there and hears itself", func() bool {

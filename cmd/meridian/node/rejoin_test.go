@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -19,6 +20,7 @@ import (
 
 // A member that has lost Raft's directory rejoins with its certificate, whatever else was lost.
 func TestMemberRejoinsWithCertificate(t *testing.T) {
+	tier.Gate(t)
 	nodes, cfgs, stops := startThreeNodes(t)
 	n1 := nodes[0]
 	n2 := nodes[1]
@@ -92,6 +94,7 @@ func TestARunningNodeJoinsAgain(t *testing.T) {
 
 // A certificate cannot readmit a removed node, or claim the label of another running node.
 func TestRejoinIsRefused(t *testing.T) {
+	tier.Gate(t)
 	nodes, cfgs, stops := startThreeNodes(t)
 	n1, n2 := nodes[0], nodes[1]
 	nodetest.Eventually(t, "the third has reported", func() bool {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/secrets"
@@ -118,6 +119,7 @@ func TestRekeyWithoutSomeMembers(t *testing.T) {
 
 // A disk from before a rekey is shut out, even if its node is still a member. It serves on, and a new token readmits it.
 func TestRekeyShutsOutAnOldDisk(t *testing.T) {
+	tier.Gate(t)
 	t.Parallel()
 	nodes, cfgs, stops := startThreeNodes(t)
 	stops[2]()

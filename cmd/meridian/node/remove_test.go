@@ -8,12 +8,14 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
 // A node that was removed while it was down learns so when it returns. It stops serving, explains the remedy, and
 // remembers its removal after a restart.
 func TestARemovedNodeStops(t *testing.T) {
+	tier.Gate(t)
 	first := nodetest.NodeConfig(t, "ns1")
 	n1, _ := startNode(t, first)
 	third, stopThird := startNode(t, nodetest.NodeConfig(t, "ns3", first.Cluster.Listen))

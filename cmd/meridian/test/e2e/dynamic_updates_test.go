@@ -15,6 +15,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -118,6 +119,7 @@ func awaitTXT(t *testing.T, c *harness.Cluster, node int, label string, count in
 }
 
 func TestUpdates(t *testing.T) {
+	tier.Gate(t)
 	t.Parallel()
 	c := harness.NewCluster(t)
 	c.StartAndConfigure(harness.SteadyMonitor, 30)

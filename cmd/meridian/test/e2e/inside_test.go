@@ -11,6 +11,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 const (
@@ -47,6 +48,7 @@ services:
 // TestInsideAddressesStayInside asks a real node from an inside and an outside address, in every way that may yield an
 // address, while the public pools fail.
 func TestInsideAddressesStayInside(t *testing.T) {
+	tier.Gate(t)
 	t.Parallel()
 	c := harness.StartSingleNode(t)
 	cli := func(want string, args ...string) {

@@ -1,7 +1,6 @@
 package house
 
 import (
-	"strconv"
 	"errors"
 	"maps"
 	"os"
@@ -9,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
