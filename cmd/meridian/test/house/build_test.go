@@ -8,22 +8,28 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// Every package that uses the state compiles the generic code of all its tables again. policy/wording has almost no code
-// of its own, so its size shows that cost. It was over 15 MB while cowtree.Tree held the tree's logic.
-func TestHouseTreeStaysThin(t *testing.T) {
-	const limit = 11_000_000
+// Every package compiles the methods of all generic types that it can reach. These packages have little code of their
+// own, so their sizes show that cost for the types that dozens of others use too.
+func TestHouseGenericsStayThin(t *testing.T) {
+	for _, c := range []struct {
+		pkg, reaches string
+		limit        int64
+	}{
+		{"./policy/wording", "policy.State", 2_000_000},
+		{"./cmd/meridian/node/dnstap", "snapshot.Snapshot or dnsserver.Server", 3_300_000},
+	} {
+		out, err := harness.GoCommand("list", "-export", "-f", "{{.Export}}", c.pkg).Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		archive, err := os.Stat(strings.TrimSpace(string(out)))
+		if err != nil {
+			t.Fatal(err)
+		}
 
-	out, err := harness.GoCommand("list", "-export", "-f", "{{.Export}}", "./policy/wording").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	archive, err := os.Stat(strings.TrimSpace(string(out)))
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	if archive.Size() > limit {
-		t.Errorf("policy/wording compiles to %d bytes; the limit is %d. Move logic out of the generic types that policy.State holds: see policy/cowtree/tree.go",
-			archive.Size(), limit)
+		if archive.Size() > c.limit {
+			t.Errorf("%s compiles to %d bytes; the limit is %d. Keep the methods of generic types out of reach of %s: see policy/cowtree/tree.go",
+				c.pkg, archive.Size(), c.limit, c.reaches)
+		}
 	}
 }
