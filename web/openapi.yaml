@@ -9467,9 +9467,9 @@ components:
         warnings: {type: array, items: {type: string}, description: 'Problems that the member reports, such as a full disk.'}
         critical: {type: array, items: {type: string}, description: The member's critical warnings.}
         alarms: {type: array, items: {$ref: '#/components/schemas/Alarm'}, description: 'The member''s warnings and notes with their codes.'}
-        version: {type: string, examples: [v0.7.0], description: 'The Meridian version. Like clock and certificate, it is absent if the member is unreachable or too old to report it.'}
+        version: {type: string, examples: [v0.7.0], description: 'The Meridian version. Like clock and certificate, it is absent if the member is unreachable.'}
         clock: {$ref: '#/components/schemas/ClockDifference', x-go-type: '*ClockDifference', description: The member's clock offset from this node. Absent for this node itself.}
-        backups: {$ref: '#/components/schemas/BackupStatus', x-go-type: '*BackupStatus', description: 'Absent if the member schedules no backups, is unreachable or is too old to report them.'}
+        backups: {$ref: '#/components/schemas/BackupStatus', x-go-type: '*BackupStatus', description: 'Absent if the member schedules no backups, or is unreachable.'}
         withheld: {type: array, items: {type: string}, description: 'Up to 1,000 targets that this node alone keeps out of its answers, by break-glass drains or in island mode.'}
         certificate: {$ref: '#/components/schemas/NodeCertificate', x-go-type: '*NodeCertificate', description: 'The member''s cluster certificate. It lasts a year and renews automatically with a third of that left. `soon` is true in the last 30 days.'}
       examples: [{"id": "6f1c", "node": "ns1", "region": "us-east", "cluster": "192.0.2.1:7300", "feature": 6, "voter": true, "reachable": true, "applied": 42, "published": {"epoch": 0, "index": 42, "generation": 1}, "lastHeard": "40ms"}]

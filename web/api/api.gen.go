@@ -5498,7 +5498,7 @@ type MemberStatus struct {
 	// Applied The Raft index that the member has applied.
 	Applied uint64 `json:"applied,omitempty,omitzero"`
 
-	// Backups Absent if the member schedules no backups, is unreachable or is too old to report them.
+	// Backups Absent if the member schedules no backups, or is unreachable.
 	//
 	// Examples: {"current":true,"file":"/var/lib/meridian/backups/ns1-20260102T030405Z.backup","passphrase":"cluster","takenAt":"2026-01-02T03:04:05Z"}
 	Backups *BackupStatus `json:"backups,omitempty,omitzero"`
@@ -5568,7 +5568,7 @@ type MemberStatus struct {
 	// Stopped Who has confirmed that the unreachable node is off, and when.
 	Stopped string `json:"stopped,omitempty,omitzero"`
 
-	// Version The Meridian version. Like clock and certificate, it is absent if the member is unreachable or too old to report it.
+	// Version The Meridian version. Like clock and certificate, it is absent if the member is unreachable.
 	//
 	// Examples: v0.7.0
 	Version string `json:"version,omitempty,omitzero"`
