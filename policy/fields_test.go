@@ -14,7 +14,7 @@ var recordFields = flag.Bool("record-fields", false, "write "+releasedFieldsFile
 
 const (
 	releasedFieldsFile = "testdata/released_fields.txt"
-	releasedLevel      = 17 // the feature level of the release whose fields are in the file
+	releasedLevel      = 20 // the feature level of the release whose fields are in the file
 )
 
 // An older node silently drops a field that it does not know. So a document that sets a field which the last release
