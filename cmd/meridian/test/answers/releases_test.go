@@ -16,7 +16,7 @@ import (
 )
 
 // releases are the commits whose answers are in testdata, oldest first.
-var releases = []string{"2cb4030", "28b444f2", "d3ad0b0b", "905939da", "6cf7dd76", "f28da286", "b1ec99f1"}
+var releases = []string{"2cb4030", "28b444f2", "d3ad0b0b", "905939da", "6cf7dd76", "f28da286", "b1ec99f1", "93ab5853"}
 
 // recording returns what a release answered, by scenario.
 func recording(t *testing.T, release string) (list [][]string) {

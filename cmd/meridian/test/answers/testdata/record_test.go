@@ -25,7 +25,7 @@ func TestRecord(t *testing.T) {
 	defer f.Close()
 
 	z, _ := gzip.NewWriterLevel(f, gzip.BestCompression) // the level is valid
-	table := worldOfClients(t, geo.Nowhere())
+	table := worldOfClients(t, geo.EmptyTable())
 	for seed := range corpusSize {
 		var answers []string
 		sc := newGenerator(seed).scenario()
