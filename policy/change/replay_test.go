@@ -14,7 +14,7 @@ import (
 )
 
 // recordedReleases names the logs in testdata/logs.
-var recordedReleases = []string{"9042cd6", "2cb4030", "7b7fc10", "6cf7dd76", "f28da286", "b1ec99f1"}
+var recordedReleases = []string{"9042cd6", "2cb4030", "7b7fc10", "6cf7dd76", "f28da286", "b1ec99f1", "93ab5853"}
 
 // recordedLine is a line of a file in testdata/logs: either a state to start from, or a log entry with its results. See
 // the README there.

@@ -1,0 +1,23 @@
+#!/bin/sh
+# Writes COMMIT.jsonl.gz, the log of what a release's own tests of this package apply. See record_test.go.
+#
+# Usage: record.sh COMMIT PREVIOUS_LEVEL
+#
+# PREVIOUS_LEVEL is the feature level of the release before COMMIT.
+set -eu
+
+here=$(cd "$(dirname "$0")" && pwd)
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+git -C "$here/../../../.." archive "$1" | tar -x -C "$work"
+cd "$work/policy/change"
+
+# The hook takes the method's place.
+sed 's/^func (cache \*ValidationCache) Apply(/func (cache *ValidationCache) applyUnrecorded(/' apply.go >apply.new
+mv apply.new apply.go
+cp "$here/record_test.go" .
+
+# The skipped tests replay the logs of other releases.
+PREVIOUS_LEVEL=$2 RECORDING=$here/$1.jsonl.gz go test -vet off -count 1 -short -parallel 1 \
+	-skip 'ReleasedLogs|TestWordingDoesNotAffectHash|TestCheckSyntaxAgreesWithValidation'
