@@ -451,7 +451,7 @@ func TestPreflightWarnsOfShortRTO(t *testing.T) {
 				dc.applyNow(PutObject{Config: policy.Config{Services: []policy.Service{o.Spec}}})
 			}
 
-			warned := slices.ContainsFunc(drill.Preflight(dc.s, &p, "", dc.now), func(c policy.DrillCheck) bool { return c.Name == drill.CheckRTO })
+			warned := slices.ContainsFunc(drill.PreflightRun(dc.s, &policy.Drill{Plan: p}, dc.now), func(c policy.DrillCheck) bool { return c.Name == drill.CheckRTO })
 			if warned != warns[i] {
 				t.Errorf("an expected recovery in %v, plan %d: warned %v, want %v", rto, i, warned, warns[i])
 			}
@@ -751,7 +751,7 @@ func TestReportsAreKept(t *testing.T) {
 func TestPreflightRefusalIsOneLine(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Codes)
 	cl.accept(PutConfig{Merge: true, Config: policy.Config{SafetyRules: []policy.SafetyRule{{Name: "apart", NeverTogether: []string{"region/us", "region/eu"}}}}})
-	for _, c := range drill.Preflight(cl.s, &policy.DrillPlan{Name: "out", Evacuate: []string{"region/us", "region/eu"}}, "", cl.s.Clock) {
+	for _, c := range drill.PreflightRun(cl.s, &policy.Drill{Plan: policy.DrillPlan{Name: "out", Evacuate: []string{"region/us", "region/eu"}}}, cl.s.Clock) {
 		if c.Name == drill.CheckSafety && (!strings.Contains(c.Text, " is refused: ") || strings.Contains(c.Text, "\n")) {
 			t.Errorf("the safety check says %q", c.Text)
 		}

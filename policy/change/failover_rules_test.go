@@ -180,7 +180,7 @@ func TestPlanWithWebhookIsNotToldToAddOne(t *testing.T) {
 	var got []string
 	for _, plan := range []policy.DrillPlan{planOf(stepOut, stepPromote, window), planOf(stepOut, window, stepPromote), planOf(stepOut)} {
 		dc := newDatabaseFailover(t, "", plan)
-		for _, c := range drill.Preflight(dc.s, &plan, "", dc.now) {
+		for _, c := range drill.PreflightRun(dc.s, &policy.Drill{Plan: plan}, dc.now) {
 			if c.Name == drill.CheckPrimary {
 				got = append(got, c.Result)
 			}

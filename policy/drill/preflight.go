@@ -169,18 +169,13 @@ func poolHasAny(s *policy.State, pool string, affected map[string]bool) bool {
 	return ok && slices.ContainsFunc(o.Spec.Endpoints, func(e policy.Endpoint) bool { return affected[policy.EndpointID(pool, e.Name)] })
 }
 
-// Preflight runs the checks that need only the state, for a run of the plan at the time now. id is the run's ID, or ""
-// if the run does not exist yet.
-func Preflight(s *policy.State, p *policy.DrillPlan, id string, now int64) []policy.DrillCheck {
-	return PreflightRun(s, &policy.Drill{ID: id, Plan: *p}, now)
-}
-
-// PreflightRun is like [Preflight] for a run, which may be a real one.
+// PreflightRun runs the checks that need only the state, for a run at the time now. The run need not exist yet, and may
+// be a real one.
 func PreflightRun(s *policy.State, r *policy.Drill, now int64) []policy.DrillCheck {
 	return preflight(s, r, now, nil, func(t message.Text) (string, *message.Reason) { return t.OneLine(), t.Reason() })
 }
 
-// preflight is like [Preflight], but renders the messages with explain. forecasts may be nil.
+// preflight is like [PreflightRun], but renders the messages with explain. forecasts may be nil.
 func preflight(s *policy.State, r *policy.Drill, now int64, forecasts *safety.ForecastCache, explain func(message.Text) (string, *message.Reason)) (list []policy.DrillCheck) {
 	add := func(name, result string, t message.Text) {
 		text, why := explain(t)

@@ -414,7 +414,7 @@ func (n *Node) Notifications(context.Context) (notification.Notifications, error
 
 // Preflight runs the checks of a drill plan that need only the state.
 func (n *Node) Preflight(_ context.Context, plan *policy.DrillPlan) []policy.DrillCheck {
-	return drill.Preflight(n.State(), plan, "", time.Now().UnixNano())
+	return drill.PreflightRun(n.State(), &policy.Drill{Plan: *plan}, time.Now().UnixNano())
 }
 
 // TestNotification returns a failed delivery.

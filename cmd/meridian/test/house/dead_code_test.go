@@ -2,11 +2,15 @@ package house
 
 import (
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
+
+// onlyForTests lists the functions that the tests of other packages call.
+var onlyForTests = []string{"cmd/meridian/internal/manual/commands.go CommandsPage", "policy/internal/caches/caches.go Clear"}
 
 // Some program reaches every function, except in web/api, which is for other programs, and in the helpers of tests.
 //
@@ -29,7 +33,8 @@ func TestHouseNoDeadCode(t *testing.T) {
 
 	for line := range strings.Lines(string(out)) {
 		pkg, function, _ := strings.Cut(strings.TrimPrefix(strings.TrimSpace(line), module), " ")
-		if pkg != "web/api" && !strings.HasPrefix(pkg, testTree) && !strings.HasSuffix(pkg, "test") {
+		forTests := strings.HasPrefix(pkg, testTree) || strings.HasSuffix(pkg, "test") || slices.Contains(onlyForTests, function)
+		if pkg != "web/api" && !forTests {
 			t.Errorf("%s: no program reaches this function; delete it, or move it to a test", function)
 		}
 	}
