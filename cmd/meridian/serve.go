@@ -114,7 +114,6 @@ current binary and configuration file, and takes over once it is serving.`,
 			if err := node.CheckVersions(cmd.Context(), *cfg); err != nil {
 				return err
 			}
-			node.RecordStart(*cfg, log)
 
 			version, _ := buildVersion()
 			options := node.Options{

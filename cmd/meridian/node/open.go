@@ -154,6 +154,7 @@ func (n *Node) openData() (err error) {
 		return fmt.Errorf("%s is the data directory of an agent; give the node one of its own", n.cfg.DataDir)
 	}
 
+	versions.RecordStart(n.dir, n.log)
 	if n.journal, err = datadir.OpenJournal(n.dir, n.log); err != nil {
 		return err
 	}

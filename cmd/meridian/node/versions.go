@@ -3,20 +3,16 @@ package node
 import (
 	"context"
 	"fmt"
-	"log/slog"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/versions"
 )
 
 // CheckVersions returns an error if this is the first start of this version on the data of a node or agent, and a voter
-// that is too old is running. It changes nothing. Call it before [New] or [NewAgent], and then call [RecordStart].
+// that is too old is running. It changes nothing. Call it before [New] or [NewAgent], which record the start.
 func CheckVersions(ctx context.Context, cfg Config) error {
 	if err := versions.CheckStart(ctx, datadir.New(cfg.DataDir), cfg.Cluster); err != nil {
 		return fmt.Errorf("the upgrade is refused, and the data is untouched: %w", err)
 	}
 	return nil
 }
-
-// RecordStart notes in the data directory that [CheckVersions] has passed.
-func RecordStart(cfg Config, log *slog.Logger) { versions.RecordStart(datadir.New(cfg.DataDir), log) }

@@ -28,6 +28,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/versions"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/probes"
@@ -106,6 +107,8 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 	if b, err := a.dir.Read(datadir.ClusterKeyFile); err != nil || b != nil {
 		return nil, errors.Join(err, fmt.Errorf("%s is the data directory of a node; give the agent one of its own", cfg.DataDir))
 	}
+
+	versions.RecordStart(a.dir, a.log)
 	defer func() {
 		if err != nil {
 			a.close()
