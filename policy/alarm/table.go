@@ -124,10 +124,9 @@ var (
 		Remedy:  "[Finish the upgrade](/docs/operate/upgrade).",
 	})
 	VersionTooOld = declare(Kind{
-		Code: "version-too-old", Severity: critical, MildSeverity: warning, Audience: Receivers,
-		Meaning: "A member runs a version from before the previous release, so it is rejected, and gets no changes. It is a " +
-			"warning if only edges or agents do.",
-		Remedy: "[Stop it, and start it on the cluster's version](/docs/operate/upgrade#skip-a-release).",
+		Code: "version-too-old", Severity: critical, Audience: Receivers,
+		Meaning: "A member runs a version from before the previous release, so it is rejected, and counts as unreachable.",
+		Remedy:  "[Give all members the same version](/docs/operate/upgrade#skip-a-release).",
 	})
 	MemoryLow = declare(Kind{
 		Code: "memory-low", Severity: warning, Audience: Receivers,

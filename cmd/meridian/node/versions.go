@@ -12,7 +12,7 @@ import (
 // that is too old is running. It changes nothing. Call it before [New] or [NewAgent], which record the start.
 func CheckVersions(ctx context.Context, cfg Config) error {
 	if err := versions.CheckStart(ctx, datadir.New(cfg.DataDir), cfg.Cluster); err != nil {
-		return fmt.Errorf("the upgrade is refused, and the data is untouched: %w", err)
+		return fmt.Errorf("the upgrade is refused, and the data is untouched, so the old binary can be put back: %w", err)
 	}
 	return nil
 }

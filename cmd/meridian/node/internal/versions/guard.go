@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/singleflight"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -135,19 +135,25 @@ func (g *Guard) AddAlarm(a *policy.Alarms) {
 	defer g.mu.Unlock()
 
 	var old []Running
+	oldVoters := 0
 	for _, r := range g.replies {
-		if r.shutsOut() {
-			old = append(old, r.Running)
+		if !r.shutsOut() {
+			continue
+		}
+
+		old = append(old, r.Running)
+		if r.Voter {
+			oldVoters++
 		}
 	}
 	if len(old) == 0 {
 		return
 	}
 
-	kind := alarm.VersionTooOld
-	if !slices.ContainsFunc(old, func(r Running) bool { return r.Voter }) {
-		kind = kind.Mild()
+	effect := "rejected members get no drains or other changes, so stop all of them, and then start them on this version"
+	if 2*oldVoters > len(find.Voters(g.State(), "")) {
+		effect = "they are the majority, so it is this node that gets no drains or other changes; put their version back on it, " +
+			"or stop all of them, and then start them on this version"
 	}
-	kind.Raise(a, "rejects %s, because %v; a rejected member gets no drains or other changes, so stop it, and start it on this version",
-		describe(old), ErrTooOld)
+	alarm.VersionTooOld.Raise(a, "rejects %s, because %v; %s", describe(old), ErrTooOld, effect)
 }

@@ -20,7 +20,8 @@ const oldLevel = feature.Previous - 1
 type guarded struct {
 	Guard
 	record       policy.Member
-	runs         int // the level that ns2 names; negative if it does not reply
+	runs         int  // the level that ns2 names; negative if it does not reply
+	edge         bool // this node, ns1, has no vote
 	asked        int
 	disconnected int
 }
@@ -32,7 +33,7 @@ func newGuarded(recorded, runs int) *guarded {
 	g.Disconnect = func(string) { g.disconnected++ }
 	g.State = func() *policy.State {
 		s := policy.NewState()
-		s.Members.Set("m1", policy.Member{ID: "m1", Node: "ns1", Voter: true, Feature: oldLevel})
+		s.Members.Set("m1", policy.Member{ID: "m1", Node: "ns1", Voter: !g.edge, Edge: g.edge, Feature: oldLevel})
 		s.Members.Set("m2", g.record)
 		return s
 	}
@@ -139,13 +140,13 @@ func TestGuardFollowsAMember(t *testing.T) {
 	})
 }
 
-func TestAlarmIsCriticalOnlyForVoters(t *testing.T) {
-	for voter, want := range map[bool]policy.Severity{true: policy.SeverityCritical, false: policy.SeverityWarning} {
+func TestAlarmSaysWhichSideMissesChanges(t *testing.T) {
+	for edge, want := range map[bool]string{false: "rejected members get no drains", true: "it is this node that gets no drains"} {
 		g := newGuarded(oldLevel, oldLevel)
-		g.record.Voter = voter
-		g.expect(t, "an old member", true)
-		if got := g.alarms()[0]; got.Severity != want || !strings.Contains(got.Text, "ns2 (v0.7.0)") {
-			t.Errorf("voter = %t: got %+v, want severity %s and the member's name and version", voter, got, want)
+		g.edge = edge // ns2 is then the only voter
+		g.expect(t, "an old voter", true)
+		if got := g.alarms()[0].Text; !strings.Contains(got, "ns2 (v0.7.0)") || !strings.Contains(got, want) {
+			t.Errorf("edge = %t: the alarm is %q, want the member's name and version, and %q", edge, got, want)
 		}
 	}
 }

@@ -22,6 +22,7 @@ var ErrTooOld = errors.New("this version runs only beside " + feature.PreviousRe
 
 // Running is what a running member says of itself. The keys are those of every release's reply to [peer.CallStatus].
 type Running struct {
+	ID      string `json:"id"`
 	Node    string `json:"node"`
 	Voter   bool   `json:"voter"`
 	Version string `json:"version"`

@@ -102,8 +102,12 @@ func checkAddrs(ctx context.Context, identity *peer.Identity, addrs []string) er
 	if len(old) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w, and older voters are running: %s. Either upgrade the cluster release by release, "+
-		"or stop all nodes that run an older version, and then start them on this one", ErrTooOld, describe(old))
+
+	ways := "Either upgrade the cluster release by release, or stop all nodes that run an older version, and then start them on this one"
+	if !slices.ContainsFunc(old, func(r Running) bool { return r.ID != identity.NodeID }) {
+		ways += ". This node is the only one, so a restart in place of the reload is enough"
+	}
+	return fmt.Errorf("%w, and older voters are running: %s. %s", ErrTooOld, describe(old), ways)
 }
 
 // askEach asks at all distinct addresses at once, and returns the replies that come.

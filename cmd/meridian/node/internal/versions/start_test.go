@@ -51,7 +51,7 @@ func startOther(t *testing.T, authority *peer.Authority, level int, voter bool) 
 	record := policy.Member{ID: "m2", Node: "ns2", Cluster: listener.Addr().String(), Voter: voter, Feature: level}
 
 	port.Handle(peer.CallStatus, func(context.Context, string, []byte) ([]byte, error) {
-		return json.Marshal(map[string]any{"node": "ns2", "voter": voter, "version": "v0.7.0", "able": level})
+		return json.Marshal(map[string]any{"id": "m2", "node": "ns2", "voter": voter, "version": "v0.7.0", "able": level})
 	})
 	port.HandleForAgents("assignment", func(context.Context, string, []byte) ([]byte, error) {
 		return json.Marshal(map[string]any{"nodes": []policy.Member{record}})
@@ -132,8 +132,8 @@ func TestCheckStartAsksTheProcessThatItReplaces(t *testing.T) {
 	storeMember(t, dir, own)
 
 	RecordStart(dir, discard)
-	if err := CheckStart(t.Context(), dir, nodeconfig.Cluster{Listen: own.Cluster}); !errors.Is(err, ErrTooOld) {
-		t.Errorf("CheckStart = %v, want %v", err, ErrTooOld)
+	if err := CheckStart(t.Context(), dir, nodeconfig.Cluster{Listen: own.Cluster}); !errors.Is(err, ErrTooOld) || !strings.Contains(err.Error(), "a restart") {
+		t.Errorf("CheckStart = %v, want %v, and the advice to restart", err, ErrTooOld)
 	}
 }
 
