@@ -33,7 +33,7 @@ NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 :
 ##@ Build
 
 build: ## build bin/meridian
-	@[ -e bin/meridian ] || echo 'Compiling Meridian. The first build takes two to ten minutes on two cores.'
+	@[ -e bin/meridian ] || echo 'Compiling Meridian. The first build takes a few minutes on two cores.'
 	$(GO) build $(LAZY_GC) -ldflags '-s -w -X main.version=$(VERSION)' -o bin/meridian ./cmd/meridian
 
 run: build ## the three-region demo on loopback
