@@ -6,8 +6,8 @@ import (
 	"log/slog"
 	"os"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 

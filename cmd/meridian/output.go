@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/grpclog"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/logqueue"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/logqueue"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 

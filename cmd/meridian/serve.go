@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/memlimit"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/resolver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/memlimit"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/resolver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/raftstore"
 )

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/host/typed"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/typed"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/host/typed"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/zonecmd"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/typed"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 

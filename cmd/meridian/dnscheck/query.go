@@ -8,7 +8,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsclient"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 )
 
 const queryTimeout = 3 * time.Second

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/agent"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"

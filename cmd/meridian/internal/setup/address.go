@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
 )
 
 // chooseAddress returns the only candidate, or the one that the user picks.

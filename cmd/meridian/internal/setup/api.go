@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/localadmin"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"

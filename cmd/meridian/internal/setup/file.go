@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/localadmin"
 )
 
 const defaultConfigFile = localadmin.DefaultConfig

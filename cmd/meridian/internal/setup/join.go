@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/memlimit"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/memlimit"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 )

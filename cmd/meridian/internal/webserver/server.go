@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
 )
 
 const (

@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/localadmin"
 )
 
 // version is the program's version, or nil.

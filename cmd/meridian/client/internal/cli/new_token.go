@@ -9,8 +9,8 @@ import (
 	"os"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/localadmin"
 	"github.com/meridian-gtm/meridian/policy"
 )
 

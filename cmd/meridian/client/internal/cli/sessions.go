@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
 )
 
 // A savedSession is what meridian login keeps for one cluster.

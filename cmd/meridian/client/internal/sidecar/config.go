@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logfeed"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"

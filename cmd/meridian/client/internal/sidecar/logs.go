@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logfeed"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logproof"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/marker"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/web/api"

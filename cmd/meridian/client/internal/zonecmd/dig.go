@@ -19,9 +19,9 @@ import (
 	"github.com/miekg/dns"
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsclient"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )

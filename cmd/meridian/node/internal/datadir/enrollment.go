@@ -4,7 +4,7 @@ import (
 	"errors"
 	"os"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
 )
 
 // A new node's first data is written to EnrollingDir, which is renamed to EnrolledDir when it is complete.

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/localadmin"
 )
 
 // The files of a data directory. The server ID is in Raft's directory, because an ID must not outlive the votes it has

@@ -5,7 +5,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
 )
 
 // A recovery writes to RecoveringDir, and renames it to RecoveredDir when it is complete. Once applied, that holds the

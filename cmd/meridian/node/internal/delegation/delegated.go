@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"

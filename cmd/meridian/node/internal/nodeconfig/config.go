@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
 	"github.com/meridian-gtm/meridian/dnsserver"

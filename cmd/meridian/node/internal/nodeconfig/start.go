@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/host"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 

@@ -1,7 +1,7 @@
 package vantage
 
 import (
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/resolver"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/resolver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/probes"
