@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
+	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
+	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	format "github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/change"

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
 // parseConfigFlag returns the value of --config in a command line, or an error if the binary would reject the line.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
 func TestMain(m *testing.M) { harness.Main(m) }

@@ -15,9 +15,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
 func TestCommandsPage(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
 

@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/events"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"

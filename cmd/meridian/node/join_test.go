@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // recoverCluster recovers a cluster from a stopped node.

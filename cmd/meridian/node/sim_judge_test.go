@@ -17,8 +17,8 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
