@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
+	"github.com/meridian-gtm/meridian/cmd/internal/tfconfig"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 

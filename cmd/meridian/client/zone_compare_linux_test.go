@@ -13,7 +13,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/zonecompare"
+	"github.com/meridian-gtm/meridian/cmd/internal/migrate/zonecompare"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )

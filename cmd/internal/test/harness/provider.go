@@ -6,7 +6,7 @@ import (
 	"runtime"
 	"sync"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
+	"github.com/meridian-gtm/meridian/cmd/internal/tfconfig"
 )
 
 // ProviderMirror builds the Terraform provider, and returns the local mirror that holds it. Each package has its

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
-	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
+	"github.com/meridian-gtm/meridian/cmd/internal/tfconfig"
 )
 
 func TestMain(m *testing.M) { harness.Main(m) }
