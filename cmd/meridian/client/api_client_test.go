@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web"
@@ -103,9 +103,9 @@ func TestRequestsCarryTheVersion(t *testing.T) {
 	})
 	mustRunLine(t, addr, "drain us-east --reason r", "")
 
-	unattended, err := cli.ConnectTo(addr, webtest.Token, "") // as a sidecar does
+	unattended, err := cmdutil.ConnectTo(addr, webtest.Token, "") // as a sidecar does
 	if err == nil {
-		_, err = cli.FetchCluster(t.Context(), unattended)
+		_, err = cmdutil.FetchCluster(t.Context(), unattended)
 	}
 	if err != nil {
 		t.Fatal(err)

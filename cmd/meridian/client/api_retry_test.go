@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -131,9 +131,9 @@ func TestRequestIDRepeatsAnApply(t *testing.T) {
 
 func TestRequestIDRepeatsAWrite(t *testing.T) {
 	node, url := newUnsureNode(t, 2)
-	usual := cli.RetryFor
-	t.Cleanup(func() { cli.RetryFor = usual })
-	cli.RetryFor = time.Nanosecond
+	usual := cmdutil.RetryFor
+	t.Cleanup(func() { cmdutil.RetryFor = usual })
+	cmdutil.RetryFor = time.Nanosecond
 
 	failure, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x")
 	if code == 0 {

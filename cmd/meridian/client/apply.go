@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -33,7 +33,7 @@ type applyOptions struct {
 func (o *applyOptions) addFlags(c *cobra.Command) {
 	c.Flags().StringVarP(&o.file, "file", "f", "", "configuration document in YAML or JSON (- for standard input)")
 	c.Flags().BoolVar(&o.prune, "prune", false, "delete objects that are not in the document")
-	c.Flags().BoolVar(&o.force, "force", false, cli.ForceUsage)
+	c.Flags().BoolVar(&o.force, "force", false, cmdutil.ForceUsage)
 	c.Flags().BoolVar(&o.probe, "probe", false, "try new and changed health checks first, and fail if one that would get clients does")
 	o.records.add(c)
 	c.Flags().Uint64Var(&o.revision, "if-revision", 0, "fail unless the configuration is at this revision")
@@ -52,19 +52,19 @@ func (o *applyOptions) params() *api.PutConfigParams {
 // plan sends the document as a dry run and returns the changes that it would make. The response carries the revision
 // that the plan is based on, for If-Match.
 func (o *applyOptions) plan(
-	ctx context.Context, c *cli.Connection, text []byte,
-) (api.ConfigResult, *cli.Response, error) {
+	ctx context.Context, c *cmdutil.Connection, text []byte,
+) (api.ConfigResult, *cmdutil.Response, error) {
 	c.ExtendTimeout(ctx, time.Minute) // computing the effect on answers is slow
 	params := o.params()
 	params.DryRun = true
 	if o.hasRevision {
 		params.IfMatch = strconv.Quote(strconv.FormatUint(o.revision, 10))
 	}
-	r, err := cli.ReadResponse(c.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
-	return cli.Decode[api.ConfigResult](r, o.locate(err))
+	r, err := cmdutil.ReadResponse(c.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
+	return cmdutil.Decode[api.ConfigResult](r, o.locate(err))
 }
 
-func applyCommand(g *cli.GlobalFlags) *cobra.Command {
+func applyCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	o := &applyOptions{}
 	var dryRun, yes bool
 	c := &cobra.Command{
@@ -107,14 +107,14 @@ change.`,
 
 	o.addFlags(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes like plan, but exit with 0")
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
-	cli.AddOverrideFlag(c, g)
+	cmdutil.AddYesFlag(c, &yes)
+	cmdutil.AddReasonFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 	return c
 }
 
 // load connects to the cluster and reads the document of the command line.
-func (o *applyOptions) load(cmd *cobra.Command, g *cli.GlobalFlags) (*cli.Connection, []byte, error) {
+func (o *applyOptions) load(cmd *cobra.Command, g *cmdutil.GlobalFlags) (*cmdutil.Connection, []byte, error) {
 	o.hasRevision = cmd.Flags().Changed("if-revision")
 	conn, err := g.Connect()
 	if err != nil {
@@ -127,14 +127,14 @@ func (o *applyOptions) load(cmd *cobra.Command, g *cli.GlobalFlags) (*cli.Connec
 
 // previewDocument prints the changes that a document would make.
 func (o *applyOptions) previewDocument(
-	cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, text []byte,
+	cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, text []byte,
 ) error {
 	_, err := o.preview(cmd, g, conn, text)
 	return err
 }
 
 // preview prints and returns the plan of a document. With --probe, it also tries the document's checks.
-func (o *applyOptions) preview(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, text []byte) (api.ConfigResult, error) {
+func (o *applyOptions) preview(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, text []byte) (api.ConfigResult, error) {
 	plan, r, err := o.plan(cmd.Context(), conn, text)
 	if err != nil {
 		return plan, err
@@ -147,7 +147,7 @@ func (o *applyOptions) preview(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli
 // applyDocument plans a document, asks for confirmation if it deletes objects, and applies it at the planned revision.
 // If meridian undo cannot revert the change, it saves the previous document instead.
 func (o *applyOptions) applyDocument(
-	cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, text []byte, yes bool,
+	cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, text []byte, yes bool,
 ) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	plan, planned, err := o.plan(ctx, conn, text)
@@ -163,13 +163,13 @@ func (o *applyOptions) applyDocument(
 		return printPreview(cmd, g, plan, planned, trial)
 	}
 
-	if impact := cli.DeletionSummary(plan); o.prune && impact != "" {
-		if err := cli.Confirm(cmd, yes, cli.ProtectionWarnings(plan)+"This deletes "+impact+"."); err != nil {
+	if impact := cmdutil.DeletionSummary(plan); o.prune && impact != "" {
+		if err := cmdutil.Confirm(cmd, yes, cmdutil.ProtectionWarnings(plan)+"This deletes "+impact+"."); err != nil {
 			return err
 		}
 	}
 
-	before, err := cli.ReadResponse(conn.GetConfig(ctx, cli.WithHeader("Accept", mediaYAML)))
+	before, err := cmdutil.ReadResponse(conn.GetConfig(ctx, cmdutil.WithHeader("Accept", mediaYAML)))
 	if err != nil {
 		return err
 	}
@@ -181,8 +181,8 @@ func (o *applyOptions) applyDocument(
 
 	params := o.params()
 	params.IfMatch = planned.Revision()
-	r, err := cli.ReadResponse(conn.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
-	result, r, err := cli.Decode[api.ConfigResult](r, o.locate(err))
+	r, err := cmdutil.ReadResponse(conn.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
+	result, r, err := cmdutil.Decode[api.ConfigResult](r, o.locate(err))
 	if err != nil {
 		return err
 	}
@@ -192,14 +192,14 @@ func (o *applyOptions) applyDocument(
 
 	if len(plan.Changes) == 0 {
 		fmt.Fprintf(out, "No changes: the configuration already matches the document (revision %d).\n", result.Revision)
-		cli.PrintWarnings(out, result.Warnings)
+		cmdutil.PrintWarnings(out, result.Warnings)
 		return nil
 	}
 
-	cli.PrintEffectsAndChanges(out, plan)
-	cli.PrintTrial(out, trial)
-	fmt.Fprintf(out, "Applied %s as revision %d.\n", cli.ChangeCountText(plan), result.Revision)
-	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, cli.UnplannedWarnings(result.Warnings, plan))
+	cmdutil.PrintEffectsAndChanges(out, plan)
+	cmdutil.PrintTrial(out, trial)
+	fmt.Fprintf(out, "Applied %s as revision %d.\n", cmdutil.ChangeCountText(plan), result.Revision)
+	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, cmdutil.UnplannedWarnings(result.Warnings, plan))
 	revision := strconv.FormatUint(result.Revision, 10)
 
 	if i := slices.IndexFunc(plan.Changes, func(e api.Edit) bool { return e.Object == "setting/geolocation" }); i >= 0 {
@@ -209,18 +209,18 @@ func (o *applyOptions) applyDocument(
 		}
 	}
 
-	if len(cli.WarningsWithCode(message.NoRollback, result)) == 0 {
-		cli.PrintUndo(out, "undo", revision)
+	if len(cmdutil.WarningsWithCode(message.NoRollback, result)) == 0 {
+		cmdutil.PrintUndo(out, "undo", revision)
 		return nil
 	}
 
 	if o.records == (recordFlags{}) && before.Revision() == planned.Revision() { // the document has no records
-		if saved := cli.SaveForUndo("config-r"+cli.UnquoteETag(before.Revision())+".yaml", before.Body); saved != "" {
-			cli.PrintUndo(out, "apply", "--prune", "-f", saved, "--if-revision", revision)
+		if saved := cmdutil.SaveForUndo("config-r"+cmdutil.UnquoteETag(before.Revision())+".yaml", before.Body); saved != "" {
+			cmdutil.PrintUndo(out, "apply", "--prune", "-f", saved, "--if-revision", revision)
 			return nil
 		}
 	}
 
-	cli.PrintNoUndo(out, "apply your own copy of the previous document, or restore a backup")
+	cmdutil.PrintNoUndo(out, "apply your own copy of the previous document, or restore a backup")
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/document"
 )
@@ -19,8 +19,8 @@ import (
 const maxSingleObject = 1 << 20
 
 // read returns the document in the file. It makes one from a single object, as meridian get prints it.
-func (o *applyOptions) read(cmd *cobra.Command, conn *cli.Connection) ([]byte, error) {
-	text, err := cli.ReadText(cmd, o.file)
+func (o *applyOptions) read(cmd *cobra.Command, conn *cmdutil.Connection) ([]byte, error) {
+	text, err := cmdutil.ReadText(cmd, o.file)
 	if err != nil || !isSingleObject(text) {
 		return text, err
 	}
@@ -44,9 +44,9 @@ func (o *applyOptions) read(cmd *cobra.Command, conn *cli.Connection) ([]byte, e
 // locate adds the file's name to the positions in an error, or drops them if they are not those of the file.
 func (o *applyOptions) locate(err error) error {
 	if o.rewritten {
-		return cli.WithoutPositions(err)
+		return cmdutil.WithoutPositions(err)
 	}
-	return cli.WithFileName(o.file, err)
+	return cmdutil.WithFileName(o.file, err)
 }
 
 // isSingleObject reports whether the top level of text has a key that identifies an object.
@@ -62,7 +62,7 @@ type reading struct {
 	err    error
 }
 
-func (r reading) mistakes() int { return len(cli.ValidationProblems(r.err)) }
+func (r reading) mistakes() int { return len(cmdutil.ValidationProblems(r.err)) }
 
 // closestReadings decodes an object as every kind, and returns the results with the fewest mistakes.
 func closestReadings(text []byte, file string) (list []reading) {
@@ -77,7 +77,7 @@ func closestReadings(text []byte, file string) (list []reading) {
 }
 
 // chooseReading returns the only reading, or the only one whose object exists, with its error.
-func chooseReading(ctx context.Context, conn *cli.Connection, list []reading) (reading, error) {
+func chooseReading(ctx context.Context, conn *cmdutil.Connection, list []reading) (reading, error) {
 	if len(list) == 1 {
 		return list[0], list[0].err
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -36,7 +36,7 @@ func (o *applyOptions) batchItem(text []byte) (map[string]any, error) {
 }
 
 // tryChecks has the nodes try the new and changed checks of a document. Without --probe, it returns nil.
-func (o *applyOptions) tryChecks(ctx context.Context, conn *cli.Connection, text []byte) (*api.Trial, error) {
+func (o *applyOptions) tryChecks(ctx context.Context, conn *cmdutil.Connection, text []byte) (*api.Trial, error) {
 	if !o.probe {
 		return nil, nil
 	}
@@ -51,9 +51,9 @@ func (o *applyOptions) tryChecks(ctx context.Context, conn *cli.Connection, text
 	}
 
 	conn.ExtendTimeout(ctx, 3*time.Minute) // a monitor's timeout can be a minute
-	trial, _, err := cli.Decode[api.Trial](cli.ReadResponse(conn.ProbeChangesWithBody(ctx, nil, "application/json", bytes.NewReader(body))))
+	trial, _, err := cmdutil.Decode[api.Trial](cmdutil.ReadResponse(conn.ProbeChangesWithBody(ctx, nil, "application/json", bytes.NewReader(body))))
 	if err != nil {
-		return nil, fmt.Errorf("--probe: %w", cli.WithoutPositions(err))
+		return nil, fmt.Errorf("--probe: %w", cmdutil.WithoutPositions(err))
 	}
 	return &trial, nil
 }
@@ -63,7 +63,7 @@ var errTrialFailed = errors.New("nothing was changed, because a server that woul
 
 // printPreview prints a plan and its trial, which may be nil. It fails if the trial did.
 func printPreview(
-	cmd *cobra.Command, g *cli.GlobalFlags, plan api.ConfigResult, r *cli.Response, trial *api.Trial,
+	cmd *cobra.Command, g *cmdutil.GlobalFlags, plan api.ConfigResult, r *cmdutil.Response, trial *api.Trial,
 ) error {
 	out := cmd.OutOrStdout()
 	done, err := printWithTrial(out, g, r, trial)
@@ -72,8 +72,8 @@ func printPreview(
 	}
 
 	if !done {
-		cli.PrintPlan(out, plan)
-		cli.PrintTrial(out, trial)
+		cmdutil.PrintPlan(out, plan)
+		cmdutil.PrintTrial(out, trial)
 	}
 	if trial != nil && !trial.Ok {
 		return errTrialFailed
@@ -82,7 +82,7 @@ func printPreview(
 }
 
 // printWithTrial is like PrintStructured, but adds the trial, if any, to the response.
-func printWithTrial(w io.Writer, g *cli.GlobalFlags, r *cli.Response, trial *api.Trial) (done bool, err error) {
+func printWithTrial(w io.Writer, g *cmdutil.GlobalFlags, r *cmdutil.Response, trial *api.Trial) (done bool, err error) {
 	if trial == nil {
 		return g.PrintStructured(w, r.Body)
 	}

@@ -16,13 +16,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/typed"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func auditCommand(g *cli.GlobalFlags) *cobra.Command {
+func auditCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var f auditFilter
 	c := &cobra.Command{
 		Use:   "audit",
@@ -66,7 +66,7 @@ node.`,
 				fmt.Fprintln(out, "No entries.")
 			}
 			if !page.BeginsAt.IsZero() {
-				fmt.Fprintf(out, "The log begins with entry %d, at %s. Older entries may be missing, and are complete only in earlier exports.\n", page.First, cli.FormatTime(page.BeginsAt))
+				fmt.Fprintf(out, "The log begins with entry %d, at %s. Older entries may be missing, and are complete only in earlier exports.\n", page.First, cmdutil.FormatTime(page.BeginsAt))
 			}
 			if page.Next != 0 {
 				fmt.Fprintf(out, "More: meridian audit --before %d\n", page.Next)
@@ -82,8 +82,8 @@ node.`,
 }
 
 // searchAudit returns a page of the audit log. An object that lacks its kind and matches no entry is looked up by name.
-func searchAudit(ctx context.Context, conn *cli.Connection, params *api.ListAuditParams) (api.AuditPage, *cli.Response, error) {
-	page, r, err := cli.Decode[api.AuditPage](cli.ReadResponse(conn.ListAudit(ctx, params)))
+func searchAudit(ctx context.Context, conn *cmdutil.Connection, params *api.ListAuditParams) (api.AuditPage, *cmdutil.Response, error) {
+	page, r, err := cmdutil.Decode[api.AuditPage](cmdutil.ReadResponse(conn.ListAudit(ctx, params)))
 	if err != nil || len(page.Items) > 0 || params.Object == "" || strings.Contains(params.Object, "/") {
 		return page, r, err
 	}
@@ -93,10 +93,10 @@ func searchAudit(ctx context.Context, conn *cli.Connection, params *api.ListAudi
 		return page, r, err
 	}
 
-	if params.Object, err = cli.OnlyNamed(params.Object, objectIDs(ctx, conn, &cfg)); params.Object == "" {
+	if params.Object, err = cmdutil.OnlyNamed(params.Object, objectIDs(ctx, conn, &cfg)); params.Object == "" {
 		return page, r, err
 	}
-	return cli.Decode[api.AuditPage](cli.ReadResponse(conn.ListAudit(ctx, params)))
+	return cmdutil.Decode[api.AuditPage](cmdutil.ReadResponse(conn.ListAudit(ctx, params)))
 }
 
 // auditFilter holds the flags that select audit entries.
@@ -138,7 +138,7 @@ func parseTimeOrAgo(flag, text string) (time.Time, error) {
 		return time.Time{}, nil
 	}
 
-	var ago cli.DurationFlag
+	var ago cmdutil.DurationFlag
 	if number, _ := strconv.Atoi(text); number == 0 && ago.Set(text) == nil { // a bare number may be meant as a year
 		return time.Now().Add(-time.Duration(ago)).UTC().Truncate(time.Second), nil
 	}
@@ -156,7 +156,7 @@ func printAuditEntry(out io.Writer, e api.AuditEntry) {
 		who += " from " + e.From
 	}
 
-	line := fmt.Sprintf("#%d  %s  %s  %s", e.Seq, cli.FormatTime(e.At), who, e.Kind)
+	line := fmt.Sprintf("#%d  %s  %s  %s", e.Seq, cmdutil.FormatTime(e.At), who, e.Kind)
 	if e.Object != "" {
 		line += " " + objectText(e.Object, e.ObjectName, e.Practice)
 	}
@@ -178,27 +178,27 @@ func printAuditEntry(out io.Writer, e api.AuditEntry) {
 		fmt.Fprintf(out, "    refused: %s\n", strings.ReplaceAll(e.Refused, "\n", "\n      "))
 	}
 	if e.Missed > 0 {
-		fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", cli.CountText(e.Missed, "refusal"))
+		fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", cmdutil.CountText(e.Missed, "refusal"))
 	}
 
 	const maxEdits = 10
 	e.Edits = plainEdits(e.Edits)
 
 	var b strings.Builder
-	cli.PrintChanges(&b, cli.LineWidth(out), e.Edits[:min(len(e.Edits), maxEdits)])
+	cmdutil.PrintChanges(&b, cmdutil.LineWidth(out), e.Edits[:min(len(e.Edits), maxEdits)])
 	for edit := range strings.Lines(b.String()) {
 		fmt.Fprint(out, "    ", edit)
 	}
 
 	if more := len(e.Edits) - maxEdits; more > 0 {
-		fmt.Fprintf(out, "    and %s (-o json)\n", cli.CountText(more+e.More, "more edit"))
+		fmt.Fprintf(out, "    and %s (-o json)\n", cmdutil.CountText(more+e.More, "more edit"))
 	}
 	if e.Omitted > 0 {
-		fmt.Fprintf(out, "    %s changed (too many to record in detail)\n", cli.CountText(e.Omitted, "object"))
+		fmt.Fprintf(out, "    %s changed (too many to record in detail)\n", cmdutil.CountText(e.Omitted, "object"))
 	}
 }
 
-func auditExportCommand(g *cli.GlobalFlags) *cobra.Command {
+func auditExportCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "export [FILE]",
 		Short: "Export the audit log as JSON lines",
@@ -215,7 +215,7 @@ you detect later that entries were removed from the end of the log.`,
 				return err
 			}
 			if len(args) == 0 || args[0] == "-" {
-				_, err = cli.UnescapedWriter(cmd.OutOrStdout()).Write(text)
+				_, err = cmdutil.UnescapedWriter(cmd.OutOrStdout()).Write(text)
 				return err
 			}
 
@@ -245,21 +245,21 @@ you detect later that entries were removed from the end of the log.`,
 }
 
 // fetchAuditExport downloads the cluster's audit log as JSON lines.
-func fetchAuditExport(cmd *cobra.Command, g *cli.GlobalFlags) ([]byte, error) {
+func fetchAuditExport(cmd *cobra.Command, g *cmdutil.GlobalFlags) ([]byte, error) {
 	conn, err := g.Connect()
 	if err != nil {
 		return nil, err
 	}
 
 	conn.SetTimeout(time.Minute)
-	r, err := cli.ReadResponse(conn.ListAudit(cmd.Context(), nil, cli.WithHeader("Accept", "application/x-ndjson")))
+	r, err := cmdutil.ReadResponse(conn.ListAudit(cmd.Context(), nil, cmdutil.WithHeader("Accept", "application/x-ndjson")))
 	if err != nil {
 		return nil, err
 	}
 	return r.Body, nil
 }
 
-func auditVerifyCommand(g *cli.GlobalFlags) *cobra.Command {
+func auditVerifyCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var head string
 	c := &cobra.Command{
 		Use:   "verify [FILE]",
@@ -276,7 +276,7 @@ Exits with 2 if verification fails.`,
 			var text []byte
 			var err error
 			if len(args) == 1 {
-				text, err = cli.ReadFile(cmd, args[0])
+				text, err = cmdutil.ReadFile(cmd, args[0])
 			} else {
 				text, err = fetchAuditExport(cmd, g)
 			}
@@ -289,7 +289,7 @@ Exits with 2 if verification fails.`,
 			out := cmd.OutOrStdout()
 			if err != nil {
 				fmt.Fprintln(out, err.Error())
-				return cli.ErrFound
+				return cmdutil.ErrFound
 			}
 
 			fmt.Fprintf(out, "%s verified; the head is %s.\n", v, v.head())
@@ -404,7 +404,7 @@ func verifyAuditLine(l auditlog.Line, text []byte, last auditlog.Line, first boo
 }
 
 // auditNodeCommand returns meridian audit node, which shows one node's local, unreplicated audit log.
-func auditNodeCommand(g *cli.GlobalFlags) *cobra.Command {
+func auditNodeCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "node",
 		Short: "Show one node's log of rejections, break-glass use and backups",
@@ -416,7 +416,7 @@ This log is not replicated. Choose the node with --addr.`,
 		Example: "  meridian audit node --addr http://ns2.example.net:8080",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.ListNodeAudit(ctx)
 			}, func(out io.Writer, list api.NodeAudit) {
 				for _, a := range list.Items {
@@ -424,13 +424,13 @@ This log is not replicated. Choose the node with --addr.`,
 					if a.Peer != "" {
 						who += " from " + a.Peer
 					}
-					fmt.Fprintf(out, "%s  %s  %s\n    %s: %s\n", cli.FormatTime(a.At), who, a.Call, a.Kind, a.Text)
+					fmt.Fprintf(out, "%s  %s  %s\n    %s: %s\n", cmdutil.FormatTime(a.At), who, a.Call, a.Kind, a.Text)
 					if a.Missed > 0 {
-						fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", cli.CountText(a.Missed, "refusal"))
+						fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", cmdutil.CountText(a.Missed, "refusal"))
 					}
 				}
 
-				cli.PrintFull(out, list.Full, "entries")
+				cmdutil.PrintFull(out, list.Full, "entries")
 				if len(list.Items) == 0 {
 					fmt.Fprintln(out, "This node's audit log is empty.")
 				}

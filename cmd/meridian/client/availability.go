@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func availabilityCommand(g *cli.GlobalFlags) *cobra.Command {
+func availabilityCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var params api.GetAvailabilityParams
 	c := &cobra.Command{
 		Use:   "availability SERVICE",
@@ -26,8 +26,8 @@ and for how long some of its clients were sent to servers that had failed.
 These are the probes' findings, merged from the records of all nodes. Time that no node
 recorded is never counted as up. -o json has the figures of each day.`,
 		Example:           "  meridian availability www.example.com\n  meridian availability www.example.com --over 30d\n  meridian availability www.example.com --month $(date -u +%Y-%m)",
-		Args:              cli.ExactlyOneArg("SERVICE", "such as www.example.com"),
-		ValidArgsFunction: cli.CompleteArgs(g, kindNames("services")),
+		Args:              cmdutil.ExactlyOneArg("SERVICE", "such as www.example.com"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, kindNames("services")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if params.Month != "" && !cmd.Flags().Changed("over") {
 				params.Over = ""
@@ -42,11 +42,11 @@ recorded is never counted as up. -o json has the figures of each day.`,
 }
 
 // showAvailability prints a service's availability.
-func showAvailability(cmd *cobra.Command, g *cli.GlobalFlags, service string, params api.GetAvailabilityParams) error {
-	get := func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+func showAvailability(cmd *cobra.Command, g *cmdutil.GlobalFlags, service string, params api.GetAvailabilityParams) error {
+	get := func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 		return conn.GetAvailability(ctx, strings.TrimPrefix(service, "service/"), &params)
 	}
-	return cli.CallAndPrint(cmd, g, get, printAvailability)
+	return cmdutil.CallAndPrint(cmd, g, get, printAvailability)
 }
 
 func printAvailability(out io.Writer, v api.Availability) {
@@ -57,7 +57,7 @@ func printAvailability(out io.Writer, v api.Availability) {
 		known := secondsText(t.Up + t.Fallback + t.Degraded + t.Down)
 		percent := math.Floor(*t.Available*1e5) / 1e3 // so that any downtime shows
 		fmt.Fprintf(out, "%s was available for %s%% of the known time (%s).\n",
-			v.Service, cli.FormatFloat(percent), known)
+			v.Service, cmdutil.FormatFloat(percent), known)
 	}
 	printFailoverCost(out, t)
 
@@ -65,9 +65,9 @@ func printAvailability(out io.Writer, v api.Availability) {
 	for _, day := range v.Days {
 		bar = append(bar, daySign(day))
 	}
-	fmt.Fprintf(out, "\nThe worst state of each day, from %s to %s:\n[%s]\n\n", cli.FormatTime(t.From), cli.FormatTime(t.To), bar)
+	fmt.Fprintf(out, "\nThe worst state of each day, from %s to %s:\n[%s]\n\n", cmdutil.FormatTime(t.From), cmdutil.FormatTime(t.To), bar)
 
-	cli.PrintTable(out, []string{"SIGN", "STATE", "TIME"}, [][]string{
+	cmdutil.PrintTable(out, []string{"SIGN", "STATE", "TIME"}, [][]string{
 		{"=", "up", secondsText(t.Up)},
 		{"~", "served elsewhere", secondsText(t.Fallback)},
 		{"!", "with errors", secondsText(t.Degraded)},
@@ -80,7 +80,7 @@ func printAvailability(out io.Writer, v api.Availability) {
 		fmt.Fprintf(out, "For %s no node was up to date, so that time comes from those that were running.\n", secondsText(t.Unconfirmed))
 	}
 	printMissingRecords(out, v.Missing)
-	fmt.Fprintf(out, "For failures, run: meridian incidents %s. For drains and drills: meridian audit\n", cli.ShellQuote(v.Service))
+	fmt.Fprintf(out, "For failures, run: meridian incidents %s. For drains and drills: meridian audit\n", cmdutil.ShellQuote(v.Service))
 }
 
 // printFailoverCost prints for how long clients were sent to failed servers.

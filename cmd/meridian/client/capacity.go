@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -20,7 +20,7 @@ import (
 var draftIDPattern = regexp.MustCompile(`^d\d+$`)
 
 // capacityCommand returns meridian capacity, which predicts the loads after the loss of a region or provider.
-func capacityCommand(g *cli.GlobalFlags) *cobra.Command {
+func capacityCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var params api.GetCapacityParams
 	var draft string
 	c := &cobra.Command{
@@ -43,10 +43,10 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
   meridian capacity --draft new-region.yaml`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			resolve := func(text string) (string, error) { return g.ResolveTarget(cmd.Context(), text, nil) }
-			if err := cli.ResolveEach(args, resolve); err != nil {
+			if err := cmdutil.ResolveEach(args, resolve); err != nil {
 				return err
 			}
-			if err := g.ResolveClauses(cmd.Context(), params.Assume, cli.Assumptions); err != nil {
+			if err := g.ResolveClauses(cmd.Context(), params.Assume, cmdutil.Assumptions); err != nil {
 				return err
 			}
 
@@ -54,17 +54,17 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 				params.Lose = args
 			}
 
-			call := func(ctx context.Context, c *cli.Connection) (*http.Response, error) {
+			call := func(ctx context.Context, c *cmdutil.Connection) (*http.Response, error) {
 				return c.GetCapacity(ctx, &params)
 			}
 			if draftIDPattern.MatchString(draft) {
 				params.Draft = draft
 			} else if draft != "" {
-				text, err := cli.ReadText(cmd, draft)
+				text, err := cmdutil.ReadText(cmd, draft)
 				if err != nil {
 					return err
 				}
-				call = func(ctx context.Context, c *cli.Connection) (*http.Response, error) {
+				call = func(ctx context.Context, c *cmdutil.Connection) (*http.Response, error) {
 					return c.PlanCapacityWithBody(ctx, &api.PlanCapacityParams{Lose: params.Lose, At: params.At, Assume: params.Assume}, "application/yaml", bytes.NewReader(text))
 				}
 			}
@@ -74,7 +74,7 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 				return err
 			}
 
-			report, r, err := cli.Decode[api.CapacityReport](cli.ReadResponse(call(cmd.Context(), conn)))
+			report, r, err := cmdutil.Decode[api.CapacityReport](cmdutil.ReadResponse(call(cmd.Context(), conn)))
 			if err != nil {
 				return err
 			}
@@ -95,7 +95,7 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 
 			troubled := func(f api.Forecast) bool { return f.Result != capacity.OK && f.Result != capacity.Tight }
 			if slices.ContainsFunc(report.Losses, troubled) || (report.Change != nil && troubled(*report.Change)) {
-				return cli.ErrFound
+				return cmdutil.ErrFound
 			}
 			return nil
 		},
@@ -111,10 +111,10 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 }
 
 // providersOf returns the provider of each region that has one, both as targets. It is empty if they cannot be read.
-func providersOf(ctx context.Context, conn *cli.Connection) map[string]string {
-	regions, _, _ := cli.Decode[struct {
+func providersOf(ctx context.Context, conn *cmdutil.Connection) map[string]string {
+	regions, _, _ := cmdutil.Decode[struct {
 		Items []struct{ Name, Provider string }
-	}](cli.ReadResponse(conn.ListRegions(ctx)))
+	}](cmdutil.ReadResponse(conn.ListRegions(ctx)))
 
 	providers := map[string]string{}
 	for _, r := range regions.Items {
@@ -126,7 +126,7 @@ func providersOf(ctx context.Context, conn *cli.Connection) map[string]string {
 }
 
 // targetsOut returns the state of each region and pool that is down or drained now. It is empty if they cannot be read.
-func targetsOut(ctx context.Context, conn *cli.Connection) map[string]string {
+func targetsOut(ctx context.Context, conn *cmdutil.Connection) map[string]string {
 	out := map[string]string{}
 	add := func(target string, state api.EndpointState, label *api.StateLabel) {
 		if state == "down" || state == "drained" {
@@ -134,7 +134,7 @@ func targetsOut(ctx context.Context, conn *cli.Connection) map[string]string {
 		}
 	}
 
-	list, _, _ := cli.Decode[api.PoolHealthList](cli.ReadResponse(conn.ListPoolHealth(ctx)))
+	list, _, _ := cmdutil.Decode[api.PoolHealthList](cmdutil.ReadResponse(conn.ListPoolHealth(ctx)))
 	for _, h := range list.Items {
 		add("region/"+h.Region, h.RegionState, h.RegionLabel)
 		add("pool/"+h.Pool, h.PoolState, h.PoolLabel)
@@ -144,8 +144,8 @@ func targetsOut(ctx context.Context, conn *cli.Connection) map[string]string {
 
 // warnOfErrors warns of the servers that fail requests, because a forecast that sends them more clients can still be ok.
 // It prints nothing if the status cannot be read.
-func warnOfErrors(cmd *cobra.Command, conn *cli.Connection) {
-	status, _, _ := cli.Decode[api.StatusReport](cli.ReadResponse(conn.GetStatus(cmd.Context(), nil)))
+func warnOfErrors(cmd *cobra.Command, conn *cmdutil.Connection) {
+	status, _, _ := cmdutil.Decode[api.StatusReport](cmdutil.ReadResponse(conn.GetStatus(cmd.Context(), nil)))
 	for _, p := range status.Problems {
 		if p.Kind == "failing-requests" || p.Kind == "unreliable" {
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: these forecasts judge load, and not errors. %s (see meridian status)\n", p.Summary)
@@ -184,7 +184,7 @@ func printCapacity(w io.Writer, r api.CapacityReport, sole, out map[string]strin
 		fmt.Fprintln(w, "No region has a server. To add one, see meridian explain region.")
 	}
 	if r.Change != nil {
-		cli.PrintForecast(w, "Before any loss", withStates(*r.Change, out), true)
+		cmdutil.PrintForecast(w, "Before any loss", withStates(*r.Change, out), true)
 	}
 
 	for i := range r.Losses {
@@ -194,11 +194,11 @@ func printCapacity(w io.Writer, r api.CapacityReport, sole, out map[string]strin
 		}
 
 		if !f.At.IsZero() {
-			title += " at the peak of " + cli.FormatTime(f.At)
+			title += " at the peak of " + cmdutil.FormatTime(f.At)
 		} else if r.Peak {
 			title += " now, as no recorded hour is worse"
 		}
-		cli.PrintForecast(w, title, withStates(*f, out), true)
+		cmdutil.PrintForecast(w, title, withStates(*f, out), true)
 		if state := out[f.Lost]; state != "" {
 			fmt.Fprintf(w, "  It is already %s.\n", state)
 		}
@@ -208,7 +208,7 @@ func printCapacity(w io.Writer, r api.CapacityReport, sole, out map[string]strin
 	}
 
 	if len(r.Missing) > 0 {
-		fmt.Fprintf(w, "\nThe counts of %s are missing.\n", cli.ShortList(r.Missing))
+		fmt.Fprintf(w, "\nThe counts of %s are missing.\n", cmdutil.ShortList(r.Missing))
 	}
 }
 

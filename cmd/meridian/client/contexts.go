@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
-func contextCommand(g *cli.GlobalFlags) *cobra.Command {
+func contextCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "context",
 		Short: "Save and switch between cluster addresses and tokens",
@@ -36,8 +36,8 @@ A context's token is only sent to that context's addresses.`,
 	return c
 }
 
-func contextAddCommand(g *cli.GlobalFlags) *cobra.Command {
-	var v cli.SavedContext
+func contextAddCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var v cmdutil.SavedContext
 	c := &cobra.Command{
 		Use:   "add NAME --addr ADDRESS[,ADDRESS]",
 		Short: "Save a cluster's addresses and token as a context",
@@ -48,12 +48,12 @@ token file that other users can read is rejected, so use mode 0600. With --token
 token is stored in the contexts file.`,
 		Example: `  meridian context add prod --addr https://ns1.example.com:8080 --token-file ~/.meridian-prod
   meridian context add lab --addr 192.0.2.1:8080 --token-env LAB_TOKEN`,
-		Args: cli.ExactlyOneArg("NAME", "such as prod"),
+		Args: cmdutil.ExactlyOneArg("NAME", "such as prod"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if g.Addr == "" {
 				return errors.New("--addr is required; separate several addresses with commas")
 			}
-			if _, err := cli.ParseAddresses(g.Addr); err != nil {
+			if _, err := cmdutil.ParseAddresses(g.Addr); err != nil {
 				return err
 			}
 
@@ -76,22 +76,22 @@ token is stored in the contexts file.`,
 			}
 
 			if v.TokenFile != "" {
-				if err := cli.CheckTokenFileMode(v.TokenFile); err != nil {
+				if err := cmdutil.CheckTokenFileMode(v.TokenFile); err != nil {
 					return err
 				}
 			}
 
-			p, file, err := cli.ReadContexts()
+			p, file, err := cmdutil.ReadContexts()
 			if err != nil {
 				return err
 			}
 
 			name := args[0]
 			if _, ok := p.Contexts[name]; ok {
-				return fmt.Errorf("context %q already exists; remove it first: meridian context remove %s", name, cli.ShellQuote(name))
+				return fmt.Errorf("context %q already exists; remove it first: meridian context remove %s", name, cmdutil.ShellQuote(name))
 			}
 			if p.Contexts == nil {
-				p.Contexts = map[string]cli.SavedContext{}
+				p.Contexts = map[string]cmdutil.SavedContext{}
 			}
 
 			p.Contexts[name] = v
@@ -102,7 +102,7 @@ token is stored in the contexts file.`,
 
 			out := cmd.OutOrStdout()
 			fmt.Fprintf(out, "Added context %s. The current context is %s.\n", name, p.Current)
-			cli.PrintUndo(out, "context", "remove", name)
+			cmdutil.PrintUndo(out, "context", "remove", name)
 			return nil
 		},
 	}
@@ -112,15 +112,15 @@ token is stored in the contexts file.`,
 	return c
 }
 
-func contextUseCommand(*cli.GlobalFlags) *cobra.Command {
+func contextUseCommand(*cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:               "use NAME",
 		Short:             "Switch to another context",
 		Example:           "  meridian context use prod",
-		Args:              cli.ExactlyOneArg("NAME", "a saved connection's name from meridian context list"),
-		ValidArgsFunction: cli.CompleteContexts,
+		Args:              cmdutil.ExactlyOneArg("NAME", "a saved connection's name from meridian context list"),
+		ValidArgsFunction: cmdutil.CompleteContexts,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, file, err := cli.ReadContexts()
+			p, file, err := cmdutil.ReadContexts()
 			if err != nil {
 				return err
 			}
@@ -136,7 +136,7 @@ func contextUseCommand(*cli.GlobalFlags) *cobra.Command {
 
 			fmt.Fprintf(cmd.OutOrStdout(), "Switched to context %s.\n", args[0])
 			if before != "" && before != args[0] {
-				cli.PrintUndo(cmd.OutOrStdout(), "context", "use", before)
+				cmdutil.PrintUndo(cmd.OutOrStdout(), "context", "use", before)
 			}
 			return nil
 		},
@@ -148,12 +148,12 @@ func contextUseCommand(*cli.GlobalFlags) *cobra.Command {
 type contextView struct {
 	Name    string `json:"name"`
 	Current bool   `json:"current"`
-	cli.SavedContext
+	cmdutil.SavedContext
 	TokenFrom string `json:"tokenFrom"`
 }
 
 // viewContext returns the printable form of the named context.
-func viewContext(c cli.Contexts, name string) contextView {
+func viewContext(c cmdutil.Contexts, name string) contextView {
 	v := c.Contexts[name]
 	s := contextView{Name: name, Current: name == c.Current, SavedContext: v, TokenFrom: "nowhere"}
 	switch {
@@ -179,14 +179,14 @@ func abbreviateHome(file string) string {
 	return file
 }
 
-func contextListCommand(g *cli.GlobalFlags) *cobra.Command {
+func contextListCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the contexts",
 		Example: "  meridian context list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			p, _, err := cli.ReadContexts()
+			p, _, err := cmdutil.ReadContexts()
 			if err != nil {
 				return err
 			}
@@ -209,21 +209,21 @@ func contextListCommand(g *cli.GlobalFlags) *cobra.Command {
 				return nil
 			}
 
-			cli.PrintTable(cmd.OutOrStdout(), []string{"NAME", "USED", "ADDRESS", "TOKEN"}, rows)
+			cmdutil.PrintTable(cmd.OutOrStdout(), []string{"NAME", "USED", "ADDRESS", "TOKEN"}, rows)
 			return nil
 		},
 	}
 }
 
-func contextShowCommand(g *cli.GlobalFlags) *cobra.Command {
+func contextShowCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "show [NAME]",
 		Short:   "Show a context (the current one by default)",
 		Long:    "Show a context's addresses, CA and token source. The token itself is never shown.",
 		Example: "  meridian context show\n  meridian context show prod -o json",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cli.CompleteContexts,
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cmdutil.CompleteContexts,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, _, err := cli.ReadContexts()
+			p, _, err := cmdutil.ReadContexts()
 			if err != nil {
 				return err
 			}
@@ -250,15 +250,15 @@ func contextShowCommand(g *cli.GlobalFlags) *cobra.Command {
 	}
 }
 
-func contextRemoveCommand(*cli.GlobalFlags) *cobra.Command {
+func contextRemoveCommand(*cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:               "remove NAME",
 		Short:             "Remove a context",
 		Example:           "  meridian context remove lab",
-		Args:              cli.ExactlyOneArg("NAME", "a saved connection's name from meridian context list"),
-		ValidArgsFunction: cli.CompleteContexts,
+		Args:              cmdutil.ExactlyOneArg("NAME", "a saved connection's name from meridian context list"),
+		ValidArgsFunction: cmdutil.CompleteContexts,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, file, err := cli.ReadContexts()
+			p, file, err := cmdutil.ReadContexts()
 			if err != nil {
 				return err
 			}
@@ -290,9 +290,9 @@ func contextRemoveCommand(*cli.GlobalFlags) *cobra.Command {
 				}
 			}
 
-			cli.PrintUndo(out, words...)
+			cmdutil.PrintUndo(out, words...)
 			if used && len(p.Contexts) > 0 {
-				cli.PrintUndo(out, "context", "use", args[0])
+				cmdutil.PrintUndo(out, "context", "use", args[0])
 			}
 			if v.Token != "" {
 				fmt.Fprintln(out, "Its stored token was deleted too. Pass --token when you add it again.")

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/tail"
@@ -30,19 +30,19 @@ type controlFlags struct {
 	over, every         string
 	steps               []int
 	pauseWhen, backWhen []string
-	breakGlass          cli.BreakGlassFlags
+	breakGlass          cmdutil.BreakGlassFlags
 	wait, yes           bool
 	requireSafe         bool
 	untilBelow, timeout string
 	floor               float64
-	dryRun              *cli.DryRunner
+	dryRun              *cmdutil.DryRunner
 }
 
-func (f *controlFlags) addFlags(c *cobra.Command, g *cli.GlobalFlags) {
-	cli.AddOverrideFlag(c, g)
-	f.dryRun = cli.AddDryRunFlag(c)
+func (f *controlFlags) addFlags(c *cobra.Command, g *cmdutil.GlobalFlags) {
+	cmdutil.AddOverrideFlag(c, g)
+	f.dryRun = cmdutil.AddDryRunFlag(c)
 	if f.body.Action != "force-up" {
-		cli.AddYesFlag(c, &f.yes)
+		cmdutil.AddYesFlag(c, &f.yes)
 	}
 	c.Flags().StringVar(&f.body.Reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
 	c.Flags().StringVar(&f.delay, "in", "", "start after this delay (30m; max 90d), lowering TTLs just before (default: now)")
@@ -68,7 +68,7 @@ func (f *controlFlags) checkReason() error {
 }
 
 // run validates the flags and creates the control on target.
-func (f *controlFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, target string) error {
+func (f *controlFlags) run(cmd *cobra.Command, g *cmdutil.GlobalFlags, target string) error {
 	if err := f.checkReason(); err != nil {
 		return err
 	}
@@ -100,10 +100,10 @@ func (f *controlFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, target string
 		body.Target, err = g.ResolveTarget(cmd.Context(), target, nil)
 	}
 	if err == nil && body.Ramp != nil {
-		err = g.ResolveClauses(cmd.Context(), body.Ramp.PauseWhen, cli.Conditions)
+		err = g.ResolveClauses(cmd.Context(), body.Ramp.PauseWhen, cmdutil.Conditions)
 	}
 	if err == nil && body.Ramp != nil {
-		err = g.ResolveClauses(cmd.Context(), body.Ramp.BackWhen, cli.Conditions)
+		err = g.ResolveClauses(cmd.Context(), body.Ramp.BackWhen, cmdutil.Conditions)
 	}
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (f *controlFlags) rampPlan() (*api.RampPlan, error) {
 
 // create creates a control and prints the result. Without --yes, it first confirms any outage that the control
 // would cause. If wait is not nil, it waits for the clients to leave.
-func (f *controlFlags) create(cmd *cobra.Command, g *cli.GlobalFlags, body api.ControlRequest, wait *drainWait) error {
+func (f *controlFlags) create(cmd *cobra.Command, g *cmdutil.GlobalFlags, body api.ControlRequest, wait *drainWait) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
@@ -188,7 +188,7 @@ func (f *controlFlags) create(cmd *cobra.Command, g *cli.GlobalFlags, body api.C
 		return err
 	}
 
-	created, r, err := cli.Decode[api.ControlCreated](cli.ReadResponse(call()))
+	created, r, err := cmdutil.Decode[api.ControlCreated](cmdutil.ReadResponse(call()))
 	if err != nil {
 		return err
 	}
@@ -219,22 +219,22 @@ func controlOf(created api.ControlCreated) api.Control {
 }
 
 // previewControl shows what call, the request that creates the control, would do.
-func previewControl(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, body api.ControlRequest, dryRun *cli.DryRunner, call func() (*http.Response, error)) error {
+func previewControl(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, body api.ControlRequest, dryRun *cmdutil.DryRunner, call func() (*http.Response, error)) error {
 	cfg, err := conn.Config(cmd.Context())
 	if err != nil {
 		return err
 	}
 
-	covers, err := cli.CoverageOf(&cfg, body.Target)
+	covers, err := cmdutil.CoverageOf(&cfg, body.Target)
 	if err != nil {
 		return err
 	}
 
 	dryRun.Validate = func() error {
-		preview, _, err := cli.Decode[api.ControlRehearsal](cli.ReadResponse(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
+		preview, _, err := cmdutil.Decode[api.ControlRehearsal](cmdutil.ReadResponse(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
 		dryRun.Effects = preview.Effects
 		if g.Output != "table" {
-			cli.PrintWarnings(cmd.ErrOrStderr(), preview.Warnings)
+			cmdutil.PrintWarnings(cmd.ErrOrStderr(), preview.Warnings)
 		} else if err == nil {
 			printRehearsal(cmd.OutOrStdout(), preview)
 		}
@@ -247,30 +247,30 @@ func previewControl(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection
 
 // printRehearsal prints the warnings of a control's dry run, and its effect on answers and loads.
 func printRehearsal(w io.Writer, r api.ControlRehearsal) {
-	cli.PrintWarnings(w, r.Warnings)
+	cmdutil.PrintWarnings(w, r.Warnings)
 	if len(r.Effects) > 0 {
-		cli.PrintEffects(w, r.Effects)
+		cmdutil.PrintEffects(w, r.Effects)
 	} else if r.Effects != nil { // a node that is too old does not say
 		fmt.Fprintln(w, "No clients move.")
 	}
 	if r.MoreServices > 0 {
-		fmt.Fprintf(w, "  The answers of %s change too.\n", cli.CountText(r.MoreServices, "more service"))
+		fmt.Fprintf(w, "  The answers of %s change too.\n", cmdutil.CountText(r.MoreServices, "more service"))
 	}
 
 	if r.Capacity != nil {
-		cli.PrintForecast(w, "Capacity", r.Capacity, false)
+		cmdutil.PrintForecast(w, "Capacity", r.Capacity, false)
 	}
 	fmt.Fprintln(w)
 }
 
 // printCreatedControl prints what a new control does and how to undo it.
-func printCreatedControl(out io.Writer, g *cli.GlobalFlags, created api.ControlCreated) {
+func printCreatedControl(out io.Writer, g *cmdutil.GlobalFlags, created api.ControlCreated) {
 	until, undoArgs := "until lifted", []string{"lift", created.Id}
 	if created.Action == "drain" {
 		until, undoArgs[0] = "until undrained", "undrain"
 	}
 	if !created.ExpiresAt.IsZero() {
-		until = "until " + cli.FormatTimeMillis(created.ExpiresAt)
+		until = "until " + cmdutil.FormatTimeMillis(created.ExpiresAt)
 	}
 
 	infinitive, past := actionVerbs(created)
@@ -278,10 +278,10 @@ func printCreatedControl(out io.Writer, g *cli.GlobalFlags, created api.ControlC
 	case created.Local:
 		fmt.Fprintf(out, "%s %s (%s) on this node only, %s. Reason: %s\n", past, created.Target, created.Id, until, created.Reason)
 		fmt.Fprintln(out, "Other nodes are unaffected. Once this node has caught up, drain it cluster-wide or end this drain: meridian undrain", created.Id)
-		cli.PrintWarnings(out, created.Outages)
+		cmdutil.PrintWarnings(out, created.Outages)
 		return
 	case created.Phase == "planned" || created.Phase == "near":
-		fmt.Fprintf(out, "Scheduled to %s %s (%s) at %s, %s. Reason: %s\n", infinitive, created.Target, created.Id, cli.FormatTimeMillis(created.StartsAt), until, created.Reason)
+		fmt.Fprintf(out, "Scheduled to %s %s (%s) at %s, %s. Reason: %s\n", infinitive, created.Target, created.Id, cmdutil.FormatTimeMillis(created.StartsAt), until, created.Reason)
 	case created.Ramp != nil:
 		fmt.Fprintf(out, "Started to %s %s (%s) in steps, now at %d %% of its clients; active %s. Reason: %s\n", infinitive, created.Target, created.Id, *created.Kept, until, created.Reason)
 		if created.Problem != "" {
@@ -292,7 +292,7 @@ func printCreatedControl(out io.Writer, g *cli.GlobalFlags, created api.ControlC
 	}
 
 	g.PrintWriteStatus(out, created.Nodes, created.Unpublished, created.Warnings)
-	cli.PrintUndo(out, undoArgs...)
+	cmdutil.PrintUndo(out, undoArgs...)
 }
 
 // printRemainingWait prints what must still happen before clients follow a new control.
@@ -306,7 +306,7 @@ func printRemainingWait(out io.Writer, created api.ControlCreated) {
 			fmt.Fprintln(out, handoverText(h))
 		}
 	} else if w := created.Window; w.State == api.WindowStateDraining && !w.ClosesAt.IsZero() {
-		fmt.Fprintf(out, "Resolvers may serve cached answers until %s (meridian get drain %s).\n", cli.FormatTime(w.ClosesAt), created.Id)
+		fmt.Fprintf(out, "Resolvers may serve cached answers until %s (meridian get drain %s).\n", cmdutil.FormatTime(w.ClosesAt), created.Id)
 	} else if w.State != api.WindowStateDrained {
 		fmt.Fprintf(out, "Resolvers may serve cached answers for one more TTL.\n%s\n", windowText(w, created.Covers, false))
 	}
@@ -348,8 +348,8 @@ func controlCommandLine(v api.Control) []string {
 }
 
 // describeControl prints a control with the endpoints that it covers, the controls that overlap it, and its TTL window.
-func describeControl(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, id string) error {
-	v, r, err := cli.Decode[api.Control](cli.ReadResponse(conn.GetControl(cmd.Context(), id)))
+func describeControl(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, id string) error {
+	v, r, err := cmdutil.Decode[api.Control](cmdutil.ReadResponse(conn.GetControl(cmd.Context(), id)))
 	if err != nil {
 		return err
 	}
@@ -359,7 +359,7 @@ func describeControl(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 		return err
 	}
 
-	cli.PrintTable(out, controlHeading, [][]string{controlRow(v)})
+	cmdutil.PrintTable(out, controlHeading, [][]string{controlRow(v)})
 	printControlDetails(out, v)
 	fmt.Fprintln(out)
 	printWindow(out, v)
@@ -375,27 +375,27 @@ func printControlDetails(w io.Writer, v api.Control) {
 		fmt.Fprintf(w, "\nIt is meant to keep %d %% of its clients, but %s.\n", *v.Kept, v.Ineffective)
 	}
 	if len(v.Also) > 0 {
-		fmt.Fprintln(w, "\nAlso covers", cli.ShortList(v.Also))
+		fmt.Fprintln(w, "\nAlso covers", cmdutil.ShortList(v.Also))
 	}
 	if len(v.Formerly) > 0 {
-		fmt.Fprintln(w, "\nFormerly", cli.ShortList(v.Formerly))
+		fmt.Fprintln(w, "\nFormerly", cmdutil.ShortList(v.Formerly))
 	}
 	if len(v.Escaped) > 0 {
-		fmt.Fprintln(w, "\nIn service again, since a change took them out of it:", cli.ShortList(v.Escaped))
+		fmt.Fprintln(w, "\nIn service again, since a change took them out of it:", cmdutil.ShortList(v.Escaped))
 	}
 	if v.GiveWay {
 		fmt.Fprintln(w, "\nGives way when nothing else works.")
 	}
 	if len(v.Outages) > 0 {
 		fmt.Fprintln(w)
-		cli.PrintWarnings(w, v.Outages)
+		cmdutil.PrintWarnings(w, v.Outages)
 	}
 
 	if r := v.Ramp; r != nil {
 		fmt.Fprintf(w, "\nSteps: %v %%, %s apart; %d of %d done",
-			r.Steps, cli.RoundDuration(r.Every), r.Done, len(r.Steps))
+			r.Steps, cmdutil.RoundDuration(r.Every), r.Done, len(r.Steps))
 		if !r.NextAt.IsZero() {
-			fmt.Fprintf(w, ", next at %s", cli.FormatTimeMillis(r.NextAt))
+			fmt.Fprintf(w, ", next at %s", cmdutil.FormatTimeMillis(r.NextAt))
 		}
 
 		fmt.Fprintln(w)
@@ -423,9 +423,9 @@ func printControlDetails(w io.Writer, v api.Control) {
 	fmt.Fprintln(w, "\nCovers")
 	var rows [][]string
 	for _, e := range v.Covers.Endpoints {
-		rows = append(rows, []string{cmp.Or(e.Server, e.Endpoint), policy.PoolOf(e.Endpoint), string(e.Measured), cli.OrDash(e.OverriddenBy)})
+		rows = append(rows, []string{cmp.Or(e.Server, e.Endpoint), policy.PoolOf(e.Endpoint), string(e.Measured), cmdutil.OrDash(e.OverriddenBy)})
 	}
-	cli.PrintTable(w, []string{"SERVER", "POOL", "HEALTH", "OVERRIDDEN BY"}, rows)
+	cmdutil.PrintTable(w, []string{"SERVER", "POOL", "HEALTH", "OVERRIDDEN BY"}, rows)
 	if more := v.Covers.Count - len(rows); more > 0 {
 		fmt.Fprintf(w, "and %d more\n", more)
 	}

@@ -7,27 +7,27 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // confirmOutages asks for confirmation on a terminal before a control leaves clients with no working endpoint, or causes a
 // page. Scripts get the warning with the result instead.
-func confirmOutages(cmd *cobra.Command, conn *cli.Connection, body api.ControlRequest) error {
-	if !cli.IsTerminal(cmd.InOrStdin()) {
+func confirmOutages(cmd *cobra.Command, conn *cmdutil.Connection, body api.ControlRequest) error {
+	if !cmdutil.IsTerminal(cmd.InOrStdin()) {
 		return nil
 	}
-	preview, _, err := cli.Decode[api.ControlRehearsal](cli.ReadResponse(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
-	if cli.IsErrorKind(err, "rate-limited") {
-		return cli.Confirm(cmd, false, fmt.Sprintf("warning: the node is too busy to check whether this %s leaves clients without a working server.", body.Action))
+	preview, _, err := cmdutil.Decode[api.ControlRehearsal](cmdutil.ReadResponse(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
+	if cmdutil.IsErrorKind(err, "rate-limited") {
+		return cmdutil.Confirm(cmd, false, fmt.Sprintf("warning: the node is too busy to check whether this %s leaves clients without a working server.", body.Action))
 	}
 
 	warnings := slices.Concat(preview.Outages, preview.Pages)
 	if err != nil || len(warnings) == 0 {
 		return nil //nolint:nilerr // the request itself reports the error
 	}
-	return cli.Confirm(cmd, false, fmt.Sprintf("warning: after this %s:\n  %s", body.Action, strings.Join(warnings, "\n  ")))
+	return cmdutil.Confirm(cmd, false, fmt.Sprintf("warning: after this %s:\n  %s", body.Action, strings.Join(warnings, "\n  ")))
 }
 
 // checkSafeToPowerOff returns an error if services still need the servers that a control covers, which no waiting changes.
@@ -46,9 +46,9 @@ func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
 		return fmt.Errorf("cannot tell whether %s is safe to power off, because the node gives no verdict; upgrade it", v.Target)
 	case v.Verdict == nil:
 	case len(v.Verdict.StillAnswering) > 0:
-		return fmt.Errorf("do not power off %s: the answers of %s still have its addresses, through pool %s; %s", v.Target, cli.ShortList(v.Verdict.StillAnswering), cli.ShortList(sortedDistinct(poolsOf(v.Verdict.ServedThrough))), advice)
+		return fmt.Errorf("do not power off %s: the answers of %s still have its addresses, through pool %s; %s", v.Target, cmdutil.ShortList(v.Verdict.StillAnswering), cmdutil.ShortList(sortedDistinct(poolsOf(v.Verdict.ServedThrough))), advice)
 	case len(v.Verdict.ServedThrough) > 0 && wait.below > 0:
-		return fmt.Errorf("do not power off %s: its addresses are still served through pool %s; %s", v.Target, cli.ShortList(sortedDistinct(poolsOf(v.Verdict.ServedThrough))), advice)
+		return fmt.Errorf("do not power off %s: its addresses are still served through pool %s; %s", v.Target, cmdutil.ShortList(sortedDistinct(poolsOf(v.Verdict.ServedThrough))), advice)
 	case wait.requireSafe && v.Verdict.Lasting:
 		return fmt.Errorf("do not power off %s: its traffic has left but could return, and waiting will not make it safe: %s. The drain is still active (meridian get drain %s)", v.Target, v.Verdict.Text, v.Id)
 	}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/typed"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -29,7 +29,7 @@ func (f *controlFlags) startsIn(now time.Time) (string, error) {
 			return "", fmt.Errorf("--at %q is not a date and time with a zone, such as 2027-01-09T02:00Z or 2027-01-09T03:00+01:00", f.at)
 		}
 		if delay = units.Duration(at.Sub(now).Round(time.Millisecond)); delay <= 0 {
-			return "", fmt.Errorf("--at %q is in the past; it is now %s", f.at, cli.FormatTime(now))
+			return "", fmt.Errorf("--at %q is in the past; it is now %s", f.at, cmdutil.FormatTime(now))
 		}
 	default:
 		return "", nil

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -27,7 +27,7 @@ func objectKindIDs() (list []string) {
 	return list
 }
 
-func deleteCommand(g *cli.GlobalFlags) *cobra.Command {
+func deleteCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var dryRun, yes bool
 	o := &applyOptions{prune: true, hasRevision: true, copied: true}
 	kinds := objectKindIDs()
@@ -57,22 +57,22 @@ use meridian zone delete, and for records meridian zone unset.`,
 	}
 
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes and exit with 0")
-	c.Flags().BoolVar(&o.force, "force", false, cli.ForceUsage)
+	c.Flags().BoolVar(&o.force, "force", false, cmdutil.ForceUsage)
 	o.records.addKeep(c)
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
-	cli.AddOverrideFlag(c, g)
+	cmdutil.AddYesFlag(c, &yes)
+	cmdutil.AddReasonFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 	return c
 }
 
 // deleteObjects removes objects from the current configuration and applies the result.
-func deleteObjects(cmd *cobra.Command, g *cli.GlobalFlags, objects []string, o *applyOptions, dryRun, yes bool) error {
+func deleteObjects(cmd *cobra.Command, g *cmdutil.GlobalFlags, objects []string, o *applyOptions, dryRun, yes bool) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
-	r, err := cli.ReadResponse(conn.GetConfig(cmd.Context(), cli.WithHeader("Accept", "application/json")))
+	r, err := cmdutil.ReadResponse(conn.GetConfig(cmd.Context(), cmdutil.WithHeader("Accept", "application/json")))
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func deleteObjects(cmd *cobra.Command, g *cli.GlobalFlags, objects []string, o *
 	}
 
 	resolve := func(text string) (string, error) { return objectToDelete(cmd.Context(), conn, &cfg, text) }
-	if err := cli.ResolveEach(objects, resolve); err != nil {
+	if err := cmdutil.ResolveEach(objects, resolve); err != nil {
 		return err
 	}
 	if err := checkLastEndpoints(&cfg, objects); err != nil {
@@ -114,7 +114,7 @@ func deleteObjects(cmd *cobra.Command, g *cli.GlobalFlags, objects []string, o *
 		return err
 	}
 
-	revision, err := strconv.ParseUint(cli.UnquoteETag(r.Revision()), 10, 64)
+	revision, err := strconv.ParseUint(cmdutil.UnquoteETag(r.Revision()), 10, 64)
 	if err != nil {
 		return err
 	}
@@ -127,14 +127,14 @@ func deleteObjects(cmd *cobra.Command, g *cli.GlobalFlags, objects []string, o *
 		err = o.applyDocument(cmd, g, conn, text, yes)
 	}
 
-	if cli.BreaksMaxRemoved(err) { // a document does not show the rule that the objects were named
+	if cmdutil.BreaksMaxRemoved(err) { // a document does not show the rule that the objects were named
 		return deleteByName(cmd, g, conn, deletionBatch(objects, o), nil, dryRun, yes)
 	}
 	return explainStillInUse(err, text)
 }
 
 // objectIDs returns the IDs of the zones, and of the objects and endpoints in a configuration.
-func objectIDs(ctx context.Context, conn *cli.Connection, cfg *policy.Config) []string {
+func objectIDs(ctx context.Context, conn *cmdutil.Connection, cfg *policy.Config) []string {
 	ids := slices.DeleteFunc(cfg.Targets(), func(id string) bool { return !policy.IsEndpointID(id) })
 	for _, kind := range policy.ObjectKinds {
 		for name := range kind.In(cfg) {
@@ -146,14 +146,14 @@ func objectIDs(ctx context.Context, conn *cli.Connection, cfg *policy.Config) []
 
 // objectToDelete returns the ID of the only object with a name. It returns text that has a slash, or names nothing, as
 // it is.
-func objectToDelete(ctx context.Context, conn *cli.Connection, cfg *policy.Config, text string) (string, error) {
+func objectToDelete(ctx context.Context, conn *cmdutil.Connection, cfg *policy.Config, text string) (string, error) {
 	if strings.Contains(text, "/") {
 		return text, nil
 	}
 
-	id, err := cli.OnlyNamed(text, objectIDs(ctx, conn, cfg))
-	if (id == "" && conn.HostnameTarget(ctx, text) != "") || cli.AddressTarget(text) != text {
-		return "", fmt.Errorf("to remove a server, run meridian server remove %s", cli.ShellQuote(text))
+	id, err := cmdutil.OnlyNamed(text, objectIDs(ctx, conn, cfg))
+	if (id == "" && conn.HostnameTarget(ctx, text) != "") || cmdutil.AddressTarget(text) != text {
+		return "", fmt.Errorf("to remove a server, run meridian server remove %s", cmdutil.ShellQuote(text))
 	}
 	return cmp.Or(id, text), err
 }
@@ -169,7 +169,7 @@ func kindWithSlash(_ *cobra.Command, args []string) error {
 // explainStillInUse rewrites an API error to name the objects that still refer to a deleted one. The original error
 // points into text, a generated document that the user has not seen.
 func explainStillInUse(err error, text []byte) error {
-	var r *cli.APIError
+	var r *cmdutil.APIError
 	var doc map[string][]struct {
 		Name, CIDR string
 		Names      []string
@@ -201,17 +201,17 @@ func explainStillInUse(err error, text []byte) error {
 }
 
 // completeDelete returns the completion of delete's arguments: first KIND/, then the names of that kind.
-func completeDelete(g *cli.GlobalFlags, kinds []string) cobra.CompletionFunc {
+func completeDelete(g *cmdutil.GlobalFlags, kinds []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		kind, _, ok := strings.Cut(prefix, "/")
 		if !ok {
-			return cli.FilterByPrefix(withTrailingSlashes(kinds), prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+			return cmdutil.FilterByPrefix(withTrailingSlashes(kinds), prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
 		names := g.Completions(cmd.Context(), kindNames(kind+"s"))
 		for i := range names {
 			names[i] = kind + "/" + names[i]
 		}
-		return cli.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
+		return cmdutil.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 

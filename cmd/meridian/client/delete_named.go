@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -85,29 +85,29 @@ func deletionBatch(objects []string, o *applyOptions) (batch api.Changes) {
 
 // deleteByName previews a batch of deletions, asks for confirmation, and applies it. A document that omits an endpoint
 // or an object would not delete it if it has an owner. owned holds the sentences from ownedAmong.
-func deleteByName(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, batch api.Changes, owned []string, dryRun, yes bool) error {
+func deleteByName(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, batch api.Changes, owned []string, dryRun, yes bool) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	conn.ExtendTimeout(ctx, time.Minute) // computing the effect on answers is slow
-	plan, planned, err := cli.Decode[api.ConfigResult](cli.ReadResponse(conn.PlanChanges(ctx, nil, batch)))
+	plan, planned, err := cmdutil.Decode[api.ConfigResult](cmdutil.ReadResponse(conn.PlanChanges(ctx, nil, batch)))
 	if err != nil {
-		return cli.WithoutPositions(err)
+		return cmdutil.WithoutPositions(err)
 	}
 
 	plan.Warnings = append(plan.Warnings, owned...)
 	if dryRun {
 		done, err := g.PrintStructured(out, planned.Body)
 		if !done && err == nil {
-			cli.PrintPlan(out, plan)
+			cmdutil.PrintPlan(out, plan)
 		}
 		return err
 	}
 
-	question := cli.ProtectionWarnings(plan) + "This deletes " + cmp.Or(cli.DeletionSummary(plan), cli.CountText(len(batch.Changes), "endpoint"))
-	for _, note := range slices.Concat(owned, cli.WarningsWithCode(message.ServiceEmpty, plan)) {
+	question := cmdutil.ProtectionWarnings(plan) + "This deletes " + cmp.Or(cmdutil.DeletionSummary(plan), cmdutil.CountText(len(batch.Changes), "endpoint"))
+	for _, note := range slices.Concat(owned, cmdutil.WarningsWithCode(message.ServiceEmpty, plan)) {
 		question += "; " + note
 	}
 
-	if err := cli.Confirm(cmd, yes, question+"."); err != nil {
+	if err := cmdutil.Confirm(cmd, yes, question+"."); err != nil {
 		return err
 	}
 
@@ -117,17 +117,17 @@ func deleteByName(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 		params.IfMatch = planned.Revision()
 	}
 
-	result, r, err := cli.Decode[api.ChangesResult](cli.ReadResponse(conn.PostChanges(ctx, &params, batch)))
+	result, r, err := cmdutil.Decode[api.ChangesResult](cmdutil.ReadResponse(conn.PostChanges(ctx, &params, batch)))
 	if err != nil {
-		return cli.WithoutPositions(err)
+		return cmdutil.WithoutPositions(err)
 	}
 	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		return err
 	}
 
-	cli.PrintChangesInFull(out, plan.Changes)
-	fmt.Fprintf(out, "Applied %s as revision %d.\n", cli.ChangeCountText(plan), result.Revision)
+	cmdutil.PrintChangesInFull(out, plan.Changes)
+	fmt.Fprintf(out, "Applied %s as revision %d.\n", cmdutil.ChangeCountText(plan), result.Revision)
 	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, append(result.Warnings, owned...))
-	cli.PrintUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
+	cmdutil.PrintUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -22,8 +22,8 @@ import (
 // describableForms lists the object IDs that describe accepts, for help and errors.
 const describableForms = "region/NAME, pool/NAME, endpoint/POOL/NAME, service/NAME, zone/NAME or monitor/NAME"
 
-func describeCommand(g *cli.GlobalFlags) *cobra.Command {
-	var w *cli.Watcher
+func describeCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var w *cmdutil.Watcher
 	c := &cobra.Command{
 		Use:   "describe OBJECT",
 		Short: "Show one object in detail",
@@ -46,7 +46,7 @@ or a server's address. A name alone, such as us-east, will do if only one object
   meridian describe service/www.example.com -o json
   meridian describe control/c17
   meridian describe region/us-east -w`,
-		Args: cli.ExactlyOneArg("OBJECT", describableForms), ValidArgsFunction: completeDescribe(g),
+		Args: cmdutil.ExactlyOneArg("OBJECT", describableForms), ValidArgsFunction: completeDescribe(g),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return w.Run(cmd, g, func() error {
 				conn, err := g.Connect()
@@ -74,16 +74,16 @@ or a server's address. A name alone, such as us-east, will do if only one object
 		},
 	}
 
-	w = cli.AddWatchFlag(c)
+	w = cmdutil.AddWatchFlag(c)
 	return c
 }
 
 // describableKinds lists the kinds of object that describe accepts.
-var describableKinds = cli.Kinds{policy.TargetRegion, policy.TargetPool, policy.TargetEndpoint, policy.TargetService, "zone", "monitor", "control", policy.TargetAddress}
+var describableKinds = cmdutil.Kinds{policy.TargetRegion, policy.TargetPool, policy.TargetEndpoint, policy.TargetService, "zone", "monitor", "control", policy.TargetAddress}
 
 // resolveObject returns the ID of the object that text names, with or without its kind. A server that is in only one pool
 // is given as its endpoint.
-func resolveObject(ctx context.Context, g *cli.GlobalFlags, conn *cli.Connection, text string) (string, error) {
+func resolveObject(ctx context.Context, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, text string) (string, error) {
 	kind, _, hasKind := strings.Cut(text, "/")
 	if hasKind && kind != policy.TargetAddress && slices.Contains(describableKinds, kind) {
 		return text, nil
@@ -95,7 +95,7 @@ func resolveObject(ctx context.Context, g *cli.GlobalFlags, conn *cli.Connection
 	}
 
 	object, err := g.ResolveTarget(ctx, text, describableKinds, more...)
-	if err != nil && hasKind && !errors.Is(err, cli.ErrAmbiguous) {
+	if err != nil && hasKind && !errors.Is(err, cmdutil.ErrAmbiguous) {
 		return text, nil // describeObject lists the forms
 	}
 	if err != nil || policy.TargetKind(object) != policy.TargetAddress {
@@ -110,7 +110,7 @@ func resolveObject(ctx context.Context, g *cli.GlobalFlags, conn *cli.Connection
 }
 
 // listedIDs returns KIND/NAME for each object of a kind that get lists.
-func listedIDs(ctx context.Context, conn *cli.Connection, kind string) (ids []string) {
+func listedIDs(ctx context.Context, conn *cmdutil.Connection, kind string) (ids []string) {
 	for _, entry := range kindNames(kind)(ctx, conn) {
 		name, _, _ := strings.Cut(entry, "\t")
 		ids = append(ids, kind+"/"+name)
@@ -144,7 +144,7 @@ type countryAnswer struct {
 }
 
 // describeObject collects the spec, references, health, controls and current answers of an object given as KIND/NAME.
-func describeObject(ctx context.Context, conn *cli.Connection, object string) (*objectDescription, error) {
+func describeObject(ctx context.Context, conn *cmdutil.Connection, object string) (*objectDescription, error) {
 	kind, name, _ := strings.Cut(object, "/")
 	if name == "" {
 		return nil, fmt.Errorf("%q is not a valid object; give both its kind and its name, in one of these forms: %s", object, describableForms)
@@ -156,34 +156,34 @@ func describeObject(ctx context.Context, conn *cli.Connection, object string) (*
 	}
 
 	d := &objectDescription{Object: object, Uses: []string{}, UsedBy: []string{}, Health: []api.EndpointHealth{}, Controls: []api.Control{}, Answers: []countryAnswer{}}
-	var covered cli.Coverage
+	var covered cmdutil.Coverage
 	switch kind {
 	case policy.TargetRegion:
 		err = d.loadSpec(conn.GetRegion(ctx, name))
-		covered, _ = cli.CoverageOf(&cfg, object)
+		covered, _ = cmdutil.CoverageOf(&cfg, object)
 	case policy.TargetPool:
 		err = d.loadSpec(conn.GetPool(ctx, name))
-		covered, _ = cli.CoverageOf(&cfg, object)
+		covered, _ = cmdutil.CoverageOf(&cfg, object)
 	case policy.TargetEndpoint:
 		d.singleEndpoint = true
 		err = d.loadEndpoint(ctx, conn, name)
-		covered, _ = cli.CoverageOf(&cfg, object)
+		covered, _ = cmdutil.CoverageOf(&cfg, object)
 	case policy.TargetAddress:
 		d.Spec, err = json.Marshal(map[string]string{"address": name})
-		covered, _ = cli.CoverageOf(&cfg, object)
+		covered, _ = cmdutil.CoverageOf(&cfg, object)
 	case policy.TargetService:
 		err = d.loadSpec(conn.GetService(ctx, name))
 		covered = d.serviceCoverage(&cfg)
 	case "monitor":
 		err = d.loadSpec(conn.GetMonitor(ctx, name))
-		covered = cli.CoverageWhere(&cfg, object, func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool { return cli.CheckedBy(p, e, name) })
+		covered = cmdutil.CoverageWhere(&cfg, object, func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool { return cmdutil.CheckedBy(p, e, name) })
 	case "zone":
 		covered, err = d.loadZone(ctx, conn, &cfg, name)
 	default:
 		return nil, fmt.Errorf("cannot describe %q; use %s", object, describableForms)
 	}
 
-	if k, ok := findKind(kind); ok && cli.IsErrorKind(err, "not-found") {
+	if k, ok := findKind(kind); ok && cmdutil.IsErrorKind(err, "not-found") {
 		return nil, k.withAvailableNames(ctx, conn, err)
 	}
 	if err != nil {
@@ -204,17 +204,17 @@ func describeObject(ctx context.Context, conn *cli.Connection, object string) (*
 
 // loadSpec sets the object's spec and revision from an API response.
 func (d *objectDescription) loadSpec(res *http.Response, err error) error {
-	r, err := cli.ReadResponse(res, err)
+	r, err := cmdutil.ReadResponse(res, err)
 	if err != nil {
 		return err
 	}
 	d.Spec = r.Body
-	d.Revision, _ = strconv.ParseUint(cli.UnquoteETag(r.Revision()), 10, 64)
+	d.Revision, _ = strconv.ParseUint(cmdutil.UnquoteETag(r.Revision()), 10, 64)
 	return nil
 }
 
 // loadEndpoint fetches the pool of POOL/NAME and sets the spec to that endpoint's.
-func (d *objectDescription) loadEndpoint(ctx context.Context, c *cli.Connection, name string) error {
+func (d *objectDescription) loadEndpoint(ctx context.Context, c *cmdutil.Connection, name string) error {
 	pool, endpoint, _ := strings.Cut(name, "/")
 	if err := d.loadSpec(c.GetPool(ctx, pool)); err != nil {
 		return err
@@ -240,24 +240,24 @@ func (d *objectDescription) loadEndpoint(ctx context.Context, c *cli.Connection,
 		names = append(names, policy.EndpointID(pool, e.Name))
 	}
 
-	return fmt.Errorf("there is no endpoint %q in pool %s; available: %s", endpoint, pool, cli.ShortList(names))
+	return fmt.Errorf("there is no endpoint %q in pool %s; available: %s", endpoint, pool, cmdutil.ShortList(names))
 }
 
 // serviceCoverage returns the pools and endpoints that the described service uses.
-func (d *objectDescription) serviceCoverage(cfg *policy.Config) cli.Coverage {
+func (d *objectDescription) serviceCoverage(cfg *policy.Config) cmdutil.Coverage {
 	var s policy.Service
 	if json.Unmarshal(d.Spec, &s) != nil {
-		return cli.Coverage{}
+		return cmdutil.Coverage{}
 	}
 	pools := slices.Collect(cfg.PoolsOf(&s))
-	r := cli.CoverageWhere(cfg, d.Object, func(_ *policy.Region, p *policy.Pool, _ *policy.Endpoint) bool { return slices.Contains(pools, p.Name) })
+	r := cmdutil.CoverageWhere(cfg, d.Object, func(_ *policy.Region, p *policy.Pool, _ *policy.Endpoint) bool { return slices.Contains(pools, p.Name) })
 	r.Services = []string{s.ID()}
 	return r
 }
 
 // loadZone sets the spec to the zone's apex records, and returns the services that have a name in the zone.
-func (d *objectDescription) loadZone(ctx context.Context, c *cli.Connection, cfg *policy.Config, name string) (r cli.Coverage, err error) {
-	list, _, err := cli.Decode[api.ZoneList](cli.ReadResponse(c.ListZones(ctx)))
+func (d *objectDescription) loadZone(ctx context.Context, c *cmdutil.Connection, cfg *policy.Config, name string) (r cmdutil.Coverage, err error) {
+	list, _, err := cmdutil.Decode[api.ZoneList](cmdutil.ReadResponse(c.ListZones(ctx)))
 	if err != nil {
 		return r, err
 	}
@@ -273,10 +273,10 @@ func (d *objectDescription) loadZone(ctx context.Context, c *cli.Connection, cfg
 		for _, z := range list.Items {
 			names = append(names, "zone/"+z.Name)
 		}
-		return r, fmt.Errorf("there is no zone %q; available: %s", name, cmp.Or(cli.ShortList(names), "none"))
+		return r, fmt.Errorf("there is no zone %q; available: %s", name, cmp.Or(cmdutil.ShortList(names), "none"))
 	}
 
-	top, _, err := cli.Decode[api.RRsetPage](cli.ReadResponse(c.ListRRsets(ctx, name, &api.ListRRsetsParams{Name: name, Limit: 1000})))
+	top, _, err := cmdutil.Decode[api.RRsetPage](cmdutil.ReadResponse(c.ListRRsets(ctx, name, &api.ListRRsetsParams{Name: name, Limit: 1000})))
 	if err != nil {
 		return r, err
 	}
@@ -298,7 +298,7 @@ func (d *objectDescription) loadZone(ctx context.Context, c *cli.Connection, cfg
 }
 
 // setReferences fills in Uses and UsedBy.
-func (d *objectDescription) setReferences(cfg *policy.Config, kind string, covered cli.Coverage) {
+func (d *objectDescription) setReferences(cfg *policy.Config, kind string, covered cmdutil.Coverage) {
 	var pools []string
 	for _, p := range covered.Pools {
 		pools = append(pools, "pool/"+p)
@@ -334,7 +334,7 @@ func poolDependencies(cfg *policy.Config, object string) (list []string) {
 		}
 
 		for _, m := range cfg.Monitors {
-			if slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return cli.CheckedBy(p, &e, m.Name) }) {
+			if slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return cmdutil.CheckedBy(p, &e, m.Name) }) {
 				list = append(list, "monitor/"+m.Name)
 			}
 		}
@@ -346,10 +346,10 @@ func poolDependencies(cfg *policy.Config, object string) (list []string) {
 // loadHealth fetches the health of the endpoints that the object covers. For a monitor, it keeps only that monitor's
 // checks.
 func (d *objectDescription) loadHealth(
-	ctx context.Context, c *cli.Connection, kind, name string, covered cli.Coverage,
+	ctx context.Context, c *cmdutil.Connection, kind, name string, covered cmdutil.Coverage,
 ) error {
 	if d.singleEndpoint {
-		h, _, err := cli.Decode[api.EndpointHealth](cli.ReadResponse(c.GetHealth(ctx, name)))
+		h, _, err := cmdutil.Decode[api.EndpointHealth](cmdutil.ReadResponse(c.GetHealth(ctx, name)))
 		d.Health = append(d.Health, h)
 		return err
 	}
@@ -358,7 +358,7 @@ func (d *objectDescription) loadHealth(
 		return nil
 	}
 
-	list, _, err := cli.Decode[api.HealthList](cli.ReadResponse(c.ListHealth(ctx, nil)))
+	list, _, err := cmdutil.Decode[api.HealthList](cmdutil.ReadResponse(c.ListHealth(ctx, nil)))
 	for _, h := range list.Items {
 		if !covered.Covers(h.Endpoint) {
 			continue
@@ -373,10 +373,10 @@ func (d *objectDescription) loadHealth(
 }
 
 // loadControls fetches the controls that target the object or any endpoint that it covers.
-func (d *objectDescription) loadControls(ctx context.Context, c *cli.Connection, cfg *policy.Config, covered cli.Coverage) error {
-	list, _, err := cli.Decode[api.ControlList](cli.ReadResponse(c.ListControls(ctx)))
+func (d *objectDescription) loadControls(ctx context.Context, c *cmdutil.Connection, cfg *policy.Config, covered cmdutil.Coverage) error {
+	list, _, err := cmdutil.Decode[api.ControlList](cmdutil.ReadResponse(c.ListControls(ctx)))
 	for _, v := range list.Items {
-		on, e := cli.CoverageOfControl(cfg, v)
+		on, e := cmdutil.CoverageOfControl(cfg, v)
 		if v.Target == d.Object || (e == nil && slices.ContainsFunc(on.Endpoints, covered.Covers)) {
 			d.Controls = append(d.Controls, v)
 		}
@@ -392,13 +392,13 @@ const maxDescribedServices = 4
 
 // loadAnswers fetches each service's current answers for the sample countries. It tries AAAA only if there is no A
 // answer.
-func (d *objectDescription) loadAnswers(ctx context.Context, c *cli.Connection, services []string) error {
+func (d *objectDescription) loadAnswers(ctx context.Context, c *cmdutil.Connection, services []string) error {
 	for _, s := range services[:min(len(services), maxDescribedServices)] {
 		for _, typ := range []string{"A", "AAAA"} {
 			found := false
 			for _, country := range sampleCountries {
 				clients := "country/" + country
-				e, _, err := cli.Decode[api.Explanation](cli.ReadResponse(c.Explain(ctx, &api.ExplainParams{Name: s, Type: typ, Client: clients}, cli.WithHeader("Accept", "application/json"))))
+				e, _, err := cmdutil.Decode[api.Explanation](cmdutil.ReadResponse(c.Explain(ctx, &api.ExplainParams{Name: s, Type: typ, Client: clients}, cmdutil.WithHeader("Accept", "application/json"))))
 				if err != nil {
 					return err
 				}
@@ -418,7 +418,7 @@ func (d *objectDescription) loadAnswers(ctx context.Context, c *cli.Connection, 
 }
 
 // completeDescribe completes the one argument of meridian describe.
-func completeDescribe(g *cli.GlobalFlags) cobra.CompletionFunc {
+func completeDescribe(g *cmdutil.GlobalFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
@@ -428,11 +428,11 @@ func completeDescribe(g *cli.GlobalFlags) cobra.CompletionFunc {
 }
 
 // completeObject completes KIND/NAME.
-func completeObject(g *cli.GlobalFlags) cobra.CompletionFunc {
+func completeObject(g *cmdutil.GlobalFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		kind, _, ok := strings.Cut(prefix, "/")
 		if !ok {
-			return cli.FilterByPrefix([]string{"region/", "pool/", "endpoint/", "service/", "zone/", "monitor/"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+			return cmdutil.FilterByPrefix([]string{"region/", "pool/", "endpoint/", "service/", "zone/", "monitor/"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
 
 		from := kindNames(kind)
@@ -444,6 +444,6 @@ func completeObject(g *cli.GlobalFlags) cobra.CompletionFunc {
 		for i := range names {
 			names[i] = kind + "/" + names[i]
 		}
-		return cli.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
+		return cmdutil.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -63,14 +63,14 @@ func (d *objectDescription) print(cmd *cobra.Command) error {
 			return err
 		}
 
-		cli.PrintTableWithin(w, max(k.minWidth, cli.LineWidth(w)), k.withoutIdleColumn(rows), rows)
+		cmdutil.PrintTableWithin(w, max(k.minWidth, cmdutil.LineWidth(w)), k.withoutIdleColumn(rows), rows)
 		if d.singleEndpoint {
 			if err := printEndpointHealth(w, items[0]); err != nil {
 				return err
 			}
 		} else if rows := ballotRows(d.Health); len(rows) > 0 {
 			fmt.Fprintln(w, "\nVotes at the last decision (SEEN BY above is from now)")
-			cli.PrintTable(w, []string{"SERVER", "MONITOR", "STATUS", "SINCE", "VOTES"}, rows)
+			cmdutil.PrintTable(w, []string{"SERVER", "MONITOR", "STATUS", "SINCE", "VOTES"}, rows)
 		}
 	}
 
@@ -98,7 +98,7 @@ func ballotRows(list []api.EndpointHealth) (rows [][]string) {
 	for _, h := range list {
 		for _, c := range h.Checks {
 			v := c.Verdict
-			rows = append(rows, []string{policy.EndpointPath(h.Endpoint), c.Monitor, string(v.Status), sinceText(v.SinceAt), cli.OrDash(ballotText(v.Ballots))})
+			rows = append(rows, []string{policy.EndpointPath(h.Endpoint), c.Monitor, string(v.Status), sinceText(v.SinceAt), cmdutil.OrDash(ballotText(v.Ballots))})
 		}
 	}
 	return rows
@@ -130,7 +130,7 @@ func (d *objectDescription) printControls(w io.Writer) {
 	for _, v := range d.Controls {
 		rows = append(rows, controlRow(v))
 	}
-	cli.PrintTable(w, controlHeading, rows)
+	cmdutil.PrintTable(w, controlHeading, rows)
 }
 
 // printAnswers prints the current answers. Countries that get the same answer share a row.
@@ -149,7 +149,7 @@ func (d *objectDescription) printAnswers(w io.Writer) {
 		for _, e := range a.Endpoints {
 			endpoints = append(endpoints, policy.EndpointPath(e))
 		}
-		k := same{a.Service + " " + a.Type, shares[i], cli.OrDash(strings.Join(a.Answers, ",")), cli.OrDash(strings.Join(endpoints, ","))}
+		k := same{a.Service + " " + a.Type, shares[i], cmdutil.OrDash(strings.Join(a.Answers, ",")), cmdutil.OrDash(strings.Join(endpoints, ","))}
 		if clients[k] == nil {
 			order = append(order, k)
 		}
@@ -160,5 +160,5 @@ func (d *objectDescription) printAnswers(w io.Writer) {
 	for _, k := range order {
 		rows = append(rows, []string{k.service, strings.Join(clients[k], ","), k.share, k.answers, k.endpoints})
 	}
-	cli.PrintTable(w, []string{"SERVICE", "CLIENTS", "SHARE", "ANSWER", "ENDPOINT"}, rows)
+	cmdutil.PrintTable(w, []string{"SERVICE", "CLIENTS", "SHARE", "ANSWER", "ENDPOINT"}, rows)
 }

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
 // formatAnswerShares formats the share of each answer as a percentage. Answers to the same query must be adjacent.
@@ -44,9 +44,9 @@ func roundPercentages(shares []float64) []string {
 		if float64(rank) < math.Round(remainder) {
 			tenths[i]++
 		}
-		texts[i] = cli.FormatFloat(tenths[i]/10) + " %"
+		texts[i] = cmdutil.FormatFloat(tenths[i]/10) + " %"
 		if tenths[i] == 0 && shares[i] > 0 {
-			texts[i] = cli.FormatPercent(shares[i])
+			texts[i] = cmdutil.FormatPercent(shares[i])
 		}
 	}
 

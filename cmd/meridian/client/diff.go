@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func diffCommand(g *cli.GlobalFlags) *cobra.Command {
+func diffCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "diff REVISION [REVISION]",
 		Short: "Show a revision's changes, or compare two revisions",
@@ -20,7 +20,7 @@ revisions to compare them.
 
 Exits with 2 if there are differences.`,
 		Example: "  meridian diff 17\n  meridian diff 12 17",
-		Args:    cobra.RangeArgs(1, 2), ValidArgsFunction: cli.CompleteArgs(g, revisionNames, revisionNames),
+		Args:    cobra.RangeArgs(1, 2), ValidArgsFunction: cmdutil.CompleteArgs(g, revisionNames, revisionNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			params := &api.GetRevisionParams{}
 			to, err := parseRevision(args[0])
@@ -39,7 +39,7 @@ Exits with 2 if there are differences.`,
 				return err
 			}
 
-			diff, r, err := cli.Decode[api.RevisionDiff](cli.ReadResponse(conn.GetRevision(cmd.Context(), to, params)))
+			diff, r, err := cmdutil.Decode[api.RevisionDiff](cmdutil.ReadResponse(conn.GetRevision(cmd.Context(), to, params)))
 			if err != nil {
 				return err
 			}
@@ -53,7 +53,7 @@ Exits with 2 if there are differences.`,
 				printDiff(out, diff)
 			}
 			if len(diff.Changes) > 0 {
-				return cli.ErrFound
+				return cmdutil.ErrFound
 			}
 
 			return nil
@@ -63,16 +63,16 @@ Exits with 2 if there are differences.`,
 
 func printDiff(out io.Writer, diff api.RevisionDiff) {
 	if v := diff.Revision; v.Revision != 0 && diff.From+1 == diff.To {
-		fmt.Fprintf(out, "Revision %d, %s by %s", v.Revision, cli.FormatTime(v.At), cmp.Or(v.ActorName, v.Actor, "the cluster"))
+		fmt.Fprintf(out, "Revision %d, %s by %s", v.Revision, cmdutil.FormatTime(v.At), cmp.Or(v.ActorName, v.Actor, "the cluster"))
 		if v.Reason != "" {
 			fmt.Fprintf(out, ": %s", v.Reason)
 		}
 		fmt.Fprintln(out)
 	}
 
-	cli.PrintChangesInFull(out, diff.Changes)
+	cmdutil.PrintChangesInFull(out, diff.Changes)
 	if diff.More > 0 {
-		fmt.Fprintf(out, "and %s\n", cli.CountText(diff.More, "more difference"))
+		fmt.Fprintf(out, "and %s\n", cmdutil.CountText(diff.More, "more difference"))
 	}
 	if len(diff.Changes) == 0 {
 		fmt.Fprintf(out, "The configuration and zones are the same at revisions %d and %d.\n", diff.From, diff.To)

@@ -12,11 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func draftCommand(g *cli.GlobalFlags) *cobra.Command {
+func draftCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "draft",
 		Short: "Propose, review, canary and publish changes",
@@ -38,22 +38,22 @@ To require approved drafts for certain objects, add reviewRules to the configura
 	return c
 }
 
-func draftListCommand(g *cli.GlobalFlags) *cobra.Command {
+func draftListCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the drafts",
 		Example: "  meridian draft list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.ListDrafts(ctx)
 			}, func(out io.Writer, list api.DraftList) {
 				var rows [][]string
 				for _, v := range list.Items {
-					rows = append(rows, []string{v.Id, cli.FormatTime(v.CreatedAt), cmp.Or(v.AuthorName, v.Author, "-"), draftStateText(v), reviewsText(v), v.Title})
+					rows = append(rows, []string{v.Id, cmdutil.FormatTime(v.CreatedAt), cmp.Or(v.AuthorName, v.Author, "-"), draftStateText(v), reviewsText(v), v.Title})
 				}
-				cli.PrintTable(out, []string{"ID", "MADE", "BY", "STATE", "REVIEWS", "TITLE"}, rows)
-				cli.PrintFull(out, list.Full, "drafts")
+				cmdutil.PrintTable(out, []string{"ID", "MADE", "BY", "STATE", "REVIEWS", "TITLE"}, rows)
+				cmdutil.PrintFull(out, list.Full, "drafts")
 			})
 		},
 	}
@@ -80,19 +80,19 @@ func reviewsText(v api.Draft) string {
 		}
 		list = append(list, sign+cmp.Or(r.ActorName, r.Actor))
 	}
-	return cli.OrDash(strings.Join(list, " "))
+	return cmdutil.OrDash(strings.Join(list, " "))
 }
 
 // withDraftIDArg makes c require and complete a draft ID, and returns c.
-func withDraftIDArg(g *cli.GlobalFlags, c *cobra.Command) *cobra.Command {
-	c.Args = cli.ExactlyOneArg("ID", "a draft's ID from meridian draft list")
-	c.ValidArgsFunction = cli.CompleteArgs(g, draftNames)
+func withDraftIDArg(g *cmdutil.GlobalFlags, c *cobra.Command) *cobra.Command {
+	c.Args = cmdutil.ExactlyOneArg("ID", "a draft's ID from meridian draft list")
+	c.ValidArgsFunction = cmdutil.CompleteArgs(g, draftNames)
 	return c
 }
 
 // draftNames lists the open drafts with their titles, for completion.
-func draftNames(ctx context.Context, c *cli.Connection) (names []string) {
-	list, _, err := cli.Decode[api.DraftList](cli.ReadResponse(c.ListDrafts(ctx, cli.OnlyOpen)))
+func draftNames(ctx context.Context, c *cmdutil.Connection) (names []string) {
+	list, _, err := cmdutil.Decode[api.DraftList](cmdutil.ReadResponse(c.ListDrafts(ctx, cmdutil.OnlyOpen)))
 	if err != nil {
 		return nil
 	}
@@ -103,23 +103,23 @@ func draftNames(ctx context.Context, c *cli.Connection) (names []string) {
 	return names
 }
 
-func draftShowCommand(g *cli.GlobalFlags) *cobra.Command {
+func draftShowCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return withDraftIDArg(g, &cobra.Command{
 		Use:     "show ID",
 		Short:   "Show a draft's changes, reviews and effect on clients",
 		Example: "  meridian draft show d17",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.GetDraft(ctx, args[0])
 			}, func(out io.Writer, v api.DraftShown) {
 				d := v.Draft
-				fmt.Fprintf(out, "%s  %s\n%s; created by %s, %s, based on revision %d\n", d.Id, d.Title, draftStateText(d), cmp.Or(d.AuthorName, d.Author, "-"), cli.FormatTime(d.CreatedAt), d.Base)
+				fmt.Fprintf(out, "%s  %s\n%s; created by %s, %s, based on revision %d\n", d.Id, d.Title, draftStateText(d), cmp.Or(d.AuthorName, d.Author, "-"), cmdutil.FormatTime(d.CreatedAt), d.Base)
 				for _, w := range d.Reviews {
 					verdict := "approved"
 					if !w.Approve {
 						verdict = "rejected"
 					}
-					fmt.Fprintf(out, "%s by %s, %s", verdict, cmp.Or(w.ActorName, w.Actor), cli.FormatTime(w.At))
+					fmt.Fprintf(out, "%s by %s, %s", verdict, cmp.Or(w.ActorName, w.Actor), cmdutil.FormatTime(w.At))
 					if w.Comment != "" {
 						fmt.Fprintf(out, ": %s", w.Comment)
 					}
@@ -127,7 +127,7 @@ func draftShowCommand(g *cli.GlobalFlags) *cobra.Command {
 				}
 
 				if k := d.Canary; k != nil {
-					fmt.Fprintf(out, "canary %s on %s, %s to %s", k.State, strings.Join(k.Nodes, ", "), cli.FormatTime(k.StartedAt), cli.FormatTime(k.EndsAt))
+					fmt.Fprintf(out, "canary %s on %s, %s to %s", k.State, strings.Join(k.Nodes, ", "), cmdutil.FormatTime(k.StartedAt), cmdutil.FormatTime(k.EndsAt))
 					if len(k.AbortWhen) > 0 {
 						fmt.Fprintf(out, ", aborts when %s", strings.Join(k.AbortWhen, " or "))
 					}
@@ -146,16 +146,16 @@ func draftShowCommand(g *cli.GlobalFlags) *cobra.Command {
 					fmt.Fprintf(out, "Cannot be published now: %s\n", v.Problem)
 				}
 				if len(v.Changes) == 0 { // it may not apply at all, so its effect is not known
-					cli.PrintWarnings(out, v.Warnings)
+					cmdutil.PrintWarnings(out, v.Warnings)
 					return
 				}
 
-				cli.PrintWarningsAndEffects(out, v.Warnings, v.Effects, cli.OtherEffects{
+				cmdutil.PrintWarningsAndEffects(out, v.Warnings, v.Effects, cmdutil.OtherEffects{
 					Records: v.Records, TTLs: v.Ttls, Rechecked: v.Rechecked, DependsOn: v.DependsOn, Others: v.Others,
 				})
 				fmt.Fprintln(out)
 				printDraftHealth(out, v)
-				cli.PrintChangesInFull(out, v.Changes)
+				cmdutil.PrintChangesInFull(out, v.Changes)
 			})
 		},
 	})
@@ -185,12 +185,12 @@ func printDraftHealth(out io.Writer, v api.DraftShown) {
 	}
 }
 
-func draftCreateCommand(g *cli.GlobalFlags) *cobra.Command {
+func draftCreateCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var file, title, into string
 	var prune, force bool
 	var records recordFlags
 	var rollbackTo, undone uint64
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "create --title TEXT (-f FILE | --rollback REVISION | --undo REVISION)",
 		Short: "Create a draft from a document, a rollback or an undo",
@@ -209,7 +209,7 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 
 			body := map[string]any{"title": title}
 			if file != "" {
-				text, err := cli.ReadText(cmd, file)
+				text, err := cmdutil.ReadText(cmd, file)
 				if err != nil {
 					return err
 				}
@@ -225,18 +225,18 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 				body["rollback"], body["force"] = rollbackTo, force
 			}
 
-			return cli.SendDraft(cmd, g, dryRun, into, body)
+			return cmdutil.SendDraft(cmd, g, dryRun, into, body)
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
+	dryRun = cmdutil.AddDryRunFlag(c)
 	c.Flags().StringVarP(&file, "file", "f", "", "configuration document in YAML or JSON (- for standard input)")
 	c.Flags().StringVar(&title, "title", "", "one-line summary of the change")
 	c.Flags().StringVar(&into, "into", "", "ID of an existing draft to replace")
 	c.Flags().BoolVar(&prune, "prune", false, "delete objects that are not in the document")
-	c.Flags().BoolVar(&force, "force", false, cli.ForceUsage)
+	c.Flags().BoolVar(&force, "force", false, cmdutil.ForceUsage)
 	records.add(c)
-	cli.AddOverrideFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 	c.Flags().Uint64Var(&undone, "undo", 0, "propose undoing this one revision")
 	c.Flags().Uint64Var(&rollbackTo, "rollback", 0, "propose rolling back to this revision")
 	_ = c.MarkFlagFilename("file", "yaml", "yml", "json")
@@ -245,8 +245,8 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 
 // draftActionCommand makes c a command that takes a draft ID, sends call, and prints the result with after. --dry-run
 // prints impact.
-func draftActionCommand(g *cli.GlobalFlags, c *cobra.Command, impact string, call func(cmd *cobra.Command, conn *cli.Connection, id string) (*http.Response, error), after func(cmd *cobra.Command, id string, w api.WriteResult)) *cobra.Command {
-	var dryRun *cli.DryRunner
+func draftActionCommand(g *cmdutil.GlobalFlags, c *cobra.Command, impact string, call func(cmd *cobra.Command, conn *cmdutil.Connection, id string) (*http.Response, error), after func(cmd *cobra.Command, id string, w api.WriteResult)) *cobra.Command {
+	var dryRun *cmdutil.DryRunner
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		conn, err := g.Connect()
 		if err != nil {
@@ -258,7 +258,7 @@ func draftActionCommand(g *cli.GlobalFlags, c *cobra.Command, impact string, cal
 			return err
 		}
 
-		result, r, err := cli.Decode[api.WriteResult](cli.ReadResponse(send()))
+		result, r, err := cmdutil.Decode[api.WriteResult](cmdutil.ReadResponse(send()))
 		if err != nil {
 			return err
 		}
@@ -272,12 +272,12 @@ func draftActionCommand(g *cli.GlobalFlags, c *cobra.Command, impact string, cal
 		return nil
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
+	dryRun = cmdutil.AddDryRunFlag(c)
 	return withDraftIDArg(g, c)
 }
 
 // draftReviewCommand returns draft approve or draft reject, depending on verdict.
-func draftReviewCommand(g *cli.GlobalFlags, verdict string) *cobra.Command {
+func draftReviewCommand(g *cmdutil.GlobalFlags, verdict string) *cobra.Command {
 	var comment string
 	done, short := "Approved", "Approve someone else's draft"
 	if verdict == "reject" {
@@ -287,16 +287,16 @@ func draftReviewCommand(g *cli.GlobalFlags, verdict string) *cobra.Command {
 	c := &cobra.Command{Use: verdict + " ID", Short: short, Example: "  meridian draft " + verdict + " d17 --comment \"the weights add up\""}
 	c.Flags().StringVar(&comment, "comment", "", "review comment")
 	return draftActionCommand(g, c, "the draft's reviews only; no DNS answers change",
-		func(cmd *cobra.Command, conn *cli.Connection, id string) (*http.Response, error) {
+		func(cmd *cobra.Command, conn *cmdutil.Connection, id string) (*http.Response, error) {
 			return conn.ReviewDraft(cmd.Context(), id, nil, api.ReviewWrite{Verdict: api.ReviewWriteVerdict(verdict), Comment: comment})
 		},
 		func(cmd *cobra.Command, id string, _ api.WriteResult) {
 			fmt.Fprintf(cmd.OutOrStdout(), "%s draft %s.\n", done, id)
-			cli.PrintNoUndo(cmd.OutOrStdout(), "review the draft again; your latest review counts")
+			cmdutil.PrintNoUndo(cmd.OutOrStdout(), "review the draft again; your latest review counts")
 		})
 }
 
-func draftCanaryCommand(g *cli.GlobalFlags) *cobra.Command {
+func draftCanaryCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var body api.CanaryWrite
 	var end bool
 	c := &cobra.Command{
@@ -320,11 +320,11 @@ Servers that the draft adds are not probed until it is published.`,
 	c.Flags().BoolVar(&end, "end", false, "stop the canary now")
 
 	return draftActionCommand(g, c, "DNS answers from the canary nodes",
-		func(cmd *cobra.Command, conn *cli.Connection, id string) (*http.Response, error) {
+		func(cmd *cobra.Command, conn *cmdutil.Connection, id string) (*http.Response, error) {
 			if end {
 				return conn.EndCanary(cmd.Context(), id, nil)
 			}
-			if err := g.ResolveClauses(cmd.Context(), body.AbortWhen, cli.Conditions); err != nil {
+			if err := g.ResolveClauses(cmd.Context(), body.AbortWhen, cmdutil.Conditions); err != nil {
 				return nil, err
 			}
 			return conn.StartCanary(cmd.Context(), id, nil, body)
@@ -333,24 +333,24 @@ Servers that the draft adds are not probed until it is published.`,
 			out := cmd.OutOrStdout()
 			if end {
 				fmt.Fprintf(out, "Stopped the canary of draft %s.\n", id)
-				cli.PrintNoUndo(out, "start a new canary")
+				cmdutil.PrintNoUndo(out, "start a new canary")
 				return
 			}
 			fmt.Fprintf(out, "Draft %s is live on %s for %s. Follow it: meridian draft show %s\n", id, strings.Join(body.Nodes, ", "), body.For, id)
 			g.PrintWriteStatus(out, nil, w.Unpublished, w.Warnings)
-			cli.PrintUndo(out, "draft", "canary", id, "--end")
+			cmdutil.PrintUndo(out, "draft", "canary", id, "--end")
 		})
 }
 
-func draftPublishCommand(g *cli.GlobalFlags) *cobra.Command {
+func draftPublishCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{Use: "publish ID", Short: "Publish a draft to all nodes", Example: "  meridian draft publish d17"}
-	cli.AddReasonFlag(c, g)
-	cli.AddOverrideFlag(c, g)
+	cmdutil.AddReasonFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 	var keys, empty bool
 	return draftActionCommand(g, c, "the objects in the draft (see meridian draft show)",
-		func(cmd *cobra.Command, conn *cli.Connection, id string) (*http.Response, error) {
-			shown, _, err := cli.Decode[api.DraftShown](cli.ReadResponse(conn.GetDraft(cmd.Context(), id)))
-			keys = err == nil && slices.ContainsFunc(shown.Changes, cli.StartsDNSSECSteps) // publishing reports its own errors
+		func(cmd *cobra.Command, conn *cmdutil.Connection, id string) (*http.Response, error) {
+			shown, _, err := cmdutil.Decode[api.DraftShown](cmdutil.ReadResponse(conn.GetDraft(cmd.Context(), id)))
+			keys = err == nil && slices.ContainsFunc(shown.Changes, cmdutil.StartsDNSSECSteps) // publishing reports its own errors
 			empty = err == nil && len(shown.Changes) == 0
 			return conn.PublishDraft(cmd.Context(), id, nil)
 		},
@@ -359,25 +359,25 @@ func draftPublishCommand(g *cli.GlobalFlags) *cobra.Command {
 			fmt.Fprintf(out, "Published draft %s as revision %d.\n", id, w.Revision)
 			g.PrintWriteStatus(out, w.Nodes, w.Unpublished, w.Warnings)
 			if keys {
-				cli.PrintNoUndo(out, "a rollback restores the configuration, but never DNSSEC keys or steps; see meridian zone status")
+				cmdutil.PrintNoUndo(out, "a rollback restores the configuration, but never DNSSEC keys or steps; see meridian zone status")
 				return
 			}
 			if empty { // the revision may be somebody else's
-				cli.PrintNoUndo(out, "the draft changed neither the configuration nor a zone")
+				cmdutil.PrintNoUndo(out, "the draft changed neither the configuration nor a zone")
 				return
 			}
-			cli.PrintUndo(out, "undo", strconv.FormatUint(w.Revision, 10))
+			cmdutil.PrintUndo(out, "undo", strconv.FormatUint(w.Revision, 10))
 		})
 }
 
-func draftWithdrawCommand(g *cli.GlobalFlags) *cobra.Command {
+func draftWithdrawCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{Use: "withdraw ID", Short: "Close a draft without publishing it", Example: "  meridian draft withdraw d17"}
 	return draftActionCommand(g, c, "the draft and its canary, if any",
-		func(cmd *cobra.Command, conn *cli.Connection, id string) (*http.Response, error) {
+		func(cmd *cobra.Command, conn *cmdutil.Connection, id string) (*http.Response, error) {
 			return conn.WithdrawDraft(cmd.Context(), id, nil)
 		},
 		func(cmd *cobra.Command, id string, _ api.WriteResult) {
 			fmt.Fprintf(cmd.OutOrStdout(), "Withdrew draft %s.\n", id)
-			cli.PrintNoUndo(cmd.OutOrStdout(), "create a new draft")
+			cmdutil.PrintNoUndo(cmd.OutOrStdout(), "create a new draft")
 		})
 }

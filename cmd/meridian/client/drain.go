@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -19,7 +19,7 @@ var targetFormsHelp = "  " + strings.Replace(targetForms, " endpoint/", "\n  end
 // placeFormsHelp leaves out services, whose clients a drain or share would leave nowhere to go.
 var placeFormsHelp = strings.Replace(targetFormsHelp, ", service/NAME", "", 1)
 
-func drainCommand(g *cli.GlobalFlags) *cobra.Command {
+func drainCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	f := &controlFlags{body: api.ControlRequest{Action: "drain"}}
 	c := &cobra.Command{
 		Use:   "drain TARGET --reason TEXT",
@@ -67,7 +67,7 @@ applies until the last step, even during a pause.`,
   meridian drain provider/aws --in 2h --for 1h --reason "rehearsal"
   meridian drain region/us-east --over 10m --pause-when 'load:region/eu-central>90' --reason "moving out"
   meridian drain c17 --require-safe --timeout 1h`,
-		Args: cobra.MatchAll(cli.ExactlyOneArg("TARGET", targetForms), f.reasonOrID), ValidArgsFunction: cli.CompleteArgs(g, cli.TargetNames),
+		Args: cobra.MatchAll(cmdutil.ExactlyOneArg("TARGET", targetForms), f.reasonOrID), ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.TargetNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.namesDrain(cmd.Context(), g, args[0]) {
 				return f.awaitExisting(cmd, g, args[0])

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -29,7 +29,7 @@ func (f *controlFlags) reasonOrID(_ *cobra.Command, args []string) error {
 
 // namesDrain reports whether the argument of meridian drain is the ID of a drain. With a reason, a target of that name
 // comes first.
-func (f *controlFlags) namesDrain(ctx context.Context, g *cli.GlobalFlags, text string) bool {
+func (f *controlFlags) namesDrain(ctx context.Context, g *cmdutil.GlobalFlags, text string) bool {
 	if !controlID.MatchString(text) {
 		return false
 	}
@@ -42,7 +42,7 @@ func (f *controlFlags) namesDrain(ctx context.Context, g *cli.GlobalFlags, text 
 }
 
 // awaitExisting waits for the drain with an ID, as the flags say.
-func (f *controlFlags) awaitExisting(cmd *cobra.Command, g *cli.GlobalFlags, id string) error {
+func (f *controlFlags) awaitExisting(cmd *cobra.Command, g *cmdutil.GlobalFlags, id string) error {
 	for _, name := range creationFlags {
 		if cmd.Flags().Changed(name) {
 			return fmt.Errorf("--%s is for a new drain, but %s is the ID of one; to change a drain, make another and undrain the first", name, id)
@@ -62,7 +62,7 @@ func (f *controlFlags) awaitExisting(cmd *cobra.Command, g *cli.GlobalFlags, id 
 		return err
 	}
 
-	v, r, err := cli.Decode[api.Control](cli.ReadResponse(conn.GetControl(cmd.Context(), id)))
+	v, r, err := cmdutil.Decode[api.Control](cmdutil.ReadResponse(conn.GetControl(cmd.Context(), id)))
 	switch {
 	case err != nil:
 		return err
@@ -87,7 +87,7 @@ func (f *controlFlags) awaitExisting(cmd *cobra.Command, g *cli.GlobalFlags, id 
 func pendingText(v api.Control) string {
 	switch {
 	case isScheduled(v):
-		return "scheduled: it starts at " + cli.FormatTime(v.StartsAt)
+		return "scheduled: it starts at " + cmdutil.FormatTime(v.StartsAt)
 	case v.Phase == api.ControlPhaseRamping:
 		return fmt.Sprintf("draining: at step %d of %d, which keeps %d %% of the clients", v.Ramp.Done, len(v.Ramp.Steps), *v.Kept)
 	case v.Phase == api.ControlPhasePaused:
@@ -109,7 +109,7 @@ func checkStillDrains(v api.Control) error {
 		return fmt.Errorf("do not power off %s: its drain %s is ending, and the clients are returning", v.Target, v.Id)
 	case len(v.Escaped) > 0:
 		return fmt.Errorf("do not power off %s: a change has put %s in service outside the drain %s. Drain that too, or undo the change (meridian history). "+
-			"To wait for only what is left in %[1]s, drain it with another --reason", v.Target, cli.ShortList(v.Escaped), v.Id)
+			"To wait for only what is left in %[1]s, drain it with another --reason", v.Target, cmdutil.ShortList(v.Escaped), v.Id)
 	}
 	return nil
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -121,7 +121,7 @@ func printRows(w io.Writer, v api.Control) {
 		}
 	}
 
-	cli.PrintTable(w, tail.Heading, cells)
+	cmdutil.PrintTable(w, tail.Heading, cells)
 	if more := len(v.Verdict.Rows) - len(cells) + v.Verdict.More; more > 0 {
 		fmt.Fprintf(w, "Rows not shown: %d.\n", more)
 	}

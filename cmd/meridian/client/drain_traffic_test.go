@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feed"
@@ -110,12 +110,12 @@ func logTraffic(node *webtest.Node, id string, start time.Time, before, after in
 // controlsOf returns the controls as the API shows them.
 func controlsOf(t *testing.T, addr string) []api.Control {
 	t.Helper()
-	conn, err := (&cli.GlobalFlags{Addr: addr, Token: webtest.Token, Output: "table"}).Connect()
+	conn, err := (&cmdutil.GlobalFlags{Addr: addr, Token: webtest.Token, Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	list, _, err := cli.Decode[api.ControlList](cli.ReadResponse(conn.ListControls(t.Context())))
+	list, _, err := cmdutil.Decode[api.ControlList](cmdutil.ReadResponse(conn.ListControls(t.Context())))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -212,14 +212,14 @@ func TestServersLearnOfDrains(t *testing.T) {
 	addr := apiServer(t, node).URL
 	out, _ := runLine(t, addr, "token create web --role drain-status", "")
 
-	conn, err := (&cli.GlobalFlags{Addr: addr, Token: strings.Fields(out)[0], Output: "table"}).Connect()
+	conn, err := (&cmdutil.GlobalFlags{Addr: addr, Token: strings.Fields(out)[0], Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	expect := func(want string) {
 		t.Helper()
-		got, _, err := cli.Decode[api.DrainStatus](cli.ReadResponse(conn.GetDrained(t.Context(), &api.GetDrainedParams{Endpoint: "192.0.2.11"})))
+		got, _, err := cmdutil.Decode[api.DrainStatus](cmdutil.ReadResponse(conn.GetDrained(t.Context(), &api.GetDrainedParams{Endpoint: "192.0.2.11"})))
 		if err != nil || got.State != want || got.Drained != (want == "drained") {
 			t.Errorf("%+v, %v; want %s", got, err, want)
 		}
@@ -231,7 +231,7 @@ func TestServersLearnOfDrains(t *testing.T) {
 	node.SetTime(time.Unix(0, node.State().Clock))
 	expect("draining")
 
-	if _, err := conn.Config(t.Context()); !cli.IsErrorKind(err, "forbidden") || !strings.Contains(err.Error(), "can only call GET /api/v1/drained") {
+	if _, err := conn.Config(t.Context()); !cmdutil.IsErrorKind(err, "forbidden") || !strings.Contains(err.Error(), "can only call GET /api/v1/drained") {
 		t.Errorf("reading the configuration: %v", err)
 	}
 }
@@ -248,12 +248,12 @@ func TestDrainOfARegionThatLostItsNode(t *testing.T) {
 		t.Errorf("drain --wait without ns3: exit code %d, want 1 and a timeout that names ns3: %s", code, out)
 	}
 
-	conn, err := (&cli.GlobalFlags{Addr: addr, Token: webtest.Token, Output: "table"}).Connect()
+	conn, err := (&cmdutil.GlobalFlags{Addr: addr, Token: webtest.Token, Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	list, _, err := cli.Decode[api.ControlList](cli.ReadResponse(conn.ListControls(t.Context())))
+	list, _, err := cmdutil.Decode[api.ControlList](cmdutil.ReadResponse(conn.ListControls(t.Context())))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -263,7 +263,7 @@ func TestDrainOfARegionThatLostItsNode(t *testing.T) {
 
 	for since, want := range map[time.Duration]string{0: "draining", time.Minute: "drained"} {
 		node.SetTime(time.Unix(0, node.State().Clock).Add(since))
-		got, _, err := cli.Decode[api.DrainStatus](cli.ReadResponse(conn.GetDrained(t.Context(), &api.GetDrainedParams{Endpoint: "192.0.2.11"})))
+		got, _, err := cmdutil.Decode[api.DrainStatus](cmdutil.ReadResponse(conn.GetDrained(t.Context(), &api.GetDrainedParams{Endpoint: "192.0.2.11"})))
 		if err != nil || got.State != want {
 			t.Errorf("after %v: %+v, %v", since, got, err)
 		}
@@ -345,14 +345,14 @@ services:
 	}
 
 	out, _ := runLine(t, addr, "token create main --role observer --scope pool/main", "")
-	conn, err := (&cli.GlobalFlags{Addr: addr, Token: strings.Fields(out)[0], Output: "table"}).Connect()
+	conn, err := (&cmdutil.GlobalFlags{Addr: addr, Token: strings.Fields(out)[0], Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	send := func(service string) error {
 		o := api.Observation{Client: "91.10.3.77", Count: 1, Endpoint: "192.0.2.77", Service: service}
-		_, err := cli.ReadResponse(
+		_, err := cmdutil.ReadResponse(
 			conn.PutObservations(t.Context(), api.Observations{Observations: []api.Observation{o}}))
 		return err
 	}
@@ -360,7 +360,7 @@ services:
 	if err := send("shop.example.com"); err != nil {
 		t.Errorf("the endpoint's own service: %v", err)
 	}
-	if err := send("blog.example.com"); !cli.IsErrorKind(err, "forbidden") {
+	if err := send("blog.example.com"); !cmdutil.IsErrorKind(err, "forbidden") {
 		t.Errorf("another service: %v", err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
 // staleAPI starts a server that lists nothing, like a node that is behind, and counts the requests that are not reads.
@@ -29,7 +29,7 @@ func staleAPI(t *testing.T) (addr string, writes *atomic.Int32) {
 func TestDryRunOfAnUnlistedNameSendsNothing(t *testing.T) {
 	addr, writes := staleAPI(t)
 	for _, line := range []string{"cluster remove ns9", "token revoke 0a1b2c3d"} {
-		if out, code := runLine(t, addr, line+" --dry-run", ""); code != cli.ExitError || !strings.Contains(out, "there is no") || writes.Load() > 0 {
+		if out, code := runLine(t, addr, line+" --dry-run", ""); code != cmdutil.ExitError || !strings.Contains(out, "there is no") || writes.Load() > 0 {
 			t.Errorf("%s: exit code %d after %d writes: %s", line, code, writes.Load(), out)
 		}
 	}
@@ -46,7 +46,7 @@ func TestDryRunHoldsForACommandThatIgnoresIt(t *testing.T) {
 	}
 	var out strings.Builder
 	code := Run(t.Context(), root, []string{"token", "revoke", "0a1b2c3d", "--dry-run", "--addr", addr, "--token", "t"}, strings.NewReader(""), &out, &out)
-	if code != cli.ExitError || !strings.Contains(out.String(), "was not sent") || writes.Load() > 0 {
+	if code != cmdutil.ExitError || !strings.Contains(out.String(), "was not sent") || writes.Load() > 0 {
 		t.Errorf("exit code %d after %d writes: %s", code, writes.Load(), &out)
 	}
 }

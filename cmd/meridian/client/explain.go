@@ -10,15 +10,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // explainCommand returns meridian explain, which explains a DNS answer or a configuration field.
-func explainCommand(g *cli.GlobalFlags) *cobra.Command {
+func explainCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var from, source, draft string
 	var assume []string
-	var w *cli.Watcher
+	var w *cmdutil.Watcher
 	c := &cobra.Command{
 		Use:   "explain NAME [TYPE] | FIELD",
 		Short: "Explain a DNS answer or a configuration field",
@@ -50,7 +50,7 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
   meridian explain www.example.com --client country/DE --draft new.yaml
   meridian explain www.example.com --source 10.0.0.53
   meridian explain pool.endpoints.weight`,
-		Args: cli.NameAndTypeArgs, ValidArgsFunction: completeExplain(g),
+		Args: cmdutil.NameAndTypeArgs, ValidArgsFunction: completeExplain(g),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 && from == "" && source == "" && draft == "" && len(assume) == 0 {
 				if s, isRequired, ok, err := lookupField(args[0]); ok || err != nil {
@@ -71,7 +71,7 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
 		},
 	}
 
-	w = cli.AddWatchFlag(c)
+	w = cmdutil.AddWatchFlag(c)
 	c.Flags().StringVar(&from, "client", "", "address, prefix, city/Paris, country/DE or AS64500 (default: your address as the node sees it)")
 	c.Flags().StringVar(&source, "source", "", "address that the query comes from, which selects a service's inside or outside answer")
 	c.Flags().StringVar(&draft, "draft", "", "answer as if this YAML or JSON document were applied (- for standard input)")
@@ -83,14 +83,14 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
 
 // explainAnswer asks the API to explain the answer to a query, optionally under a draft document, and prints the
 // explanation.
-func explainAnswer(cmd *cobra.Command, g *cli.GlobalFlags, args []string, from, source, draft string, assume []string) error {
+func explainAnswer(cmd *cobra.Command, g *cmdutil.GlobalFlags, args []string, from, source, draft string, assume []string) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	assume = slices.Clone(assume) // a watch resolves the names anew
-	if err := g.ResolveClauses(cmd.Context(), assume, cli.Assumptions); err != nil {
+	if err := g.ResolveClauses(cmd.Context(), assume, cmdutil.Assumptions); err != nil {
 		return err
 	}
 
@@ -108,20 +108,20 @@ func explainAnswer(cmd *cobra.Command, g *cli.GlobalFlags, args []string, from, 
 	}
 
 	call := func() (*http.Response, error) {
-		return conn.Explain(cmd.Context(), params, cli.WithHeader("Accept", media))
+		return conn.Explain(cmd.Context(), params, cmdutil.WithHeader("Accept", media))
 	}
 	if draft != "" {
-		text, err := cli.ReadText(cmd, draft)
+		text, err := cmdutil.ReadText(cmd, draft)
 		if err != nil {
 			return err
 		}
 		call = func() (*http.Response, error) {
 			p := api.ExplainDraftParams(*params)
-			return conn.ExplainDraftWithBody(cmd.Context(), &p, "application/yaml", bytes.NewReader(text), cli.WithHeader("Accept", media))
+			return conn.ExplainDraftWithBody(cmd.Context(), &p, "application/yaml", bytes.NewReader(text), cmdutil.WithHeader("Accept", media))
 		}
 	}
 
-	r, err := cli.ReadResponse(call())
+	r, err := cmdutil.ReadResponse(call())
 	if err != nil {
 		return err
 	}
@@ -134,16 +134,16 @@ func explainAnswer(cmd *cobra.Command, g *cli.GlobalFlags, args []string, from, 
 }
 
 // completeExplain completes the arguments of explain: a service name or configuration field path, then a record type.
-func completeExplain(g *cli.GlobalFlags) cobra.CompletionFunc {
+func completeExplain(g *cmdutil.GlobalFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) == 1 {
-			return cli.FilterByPrefix([]string{"A", "AAAA", "CNAME", "HTTPS", "MX", "NS", "SOA", "SRV", "SVCB", "TXT"}, strings.ToUpper(prefix)), cobra.ShellCompDirectiveNoFileComp
+			return cmdutil.FilterByPrefix([]string{"A", "AAAA", "CNAME", "HTTPS", "MX", "NS", "SOA", "SRV", "SVCB", "TXT"}, strings.ToUpper(prefix)), cobra.ShellCompDirectiveNoFileComp
 		}
 		if len(args) > 1 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 
-		names := cli.FilterByPrefix(g.Completions(cmd.Context(), kindNames("services")), prefix)
+		names := cmdutil.FilterByPrefix(g.Completions(cmd.Context(), kindNames("services")), prefix)
 		all, err := loadSchemas()
 		if err != nil {
 			return names, cobra.ShellCompDirectiveNoFileComp
@@ -163,21 +163,21 @@ func completeExplain(g *cli.GlobalFlags) cobra.CompletionFunc {
 			what, _, _ := strings.Cut(p.resolve(all).Description, "\n")
 			names = append(names, path+p.name+"\t"+what)
 		}
-		return cli.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+		return cmdutil.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 	}
 }
 
 // completeAssume completes the ACTION:TARGET value of explain --assume.
-func completeAssume(g *cli.GlobalFlags) cobra.CompletionFunc {
+func completeAssume(g *cmdutil.GlobalFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		what, _, ok := strings.Cut(prefix, ":")
 		if !ok {
-			return cli.FilterByPrefix([]string{"down:", "up:", "failing:", "drain:", "force-up:", "force-down:", "share:"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+			return cmdutil.FilterByPrefix([]string{"down:", "up:", "failing:", "drain:", "force-up:", "force-down:", "share:"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
-		names := g.Completions(cmd.Context(), cli.TargetNames)
+		names := g.Completions(cmd.Context(), cmdutil.TargetNames)
 		for i := range names {
 			names[i] = what + ":" + names[i]
 		}
-		return cli.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
+		return cmdutil.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }

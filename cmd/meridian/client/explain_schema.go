@@ -9,7 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -341,10 +341,10 @@ func (s *schema) rangeText(all map[string]*schema) string {
 
 	between(formatOptionalFloat(r.Minimum), formatOptionalFloat(r.Maximum), "")
 	if r.Above != nil {
-		parts = append(parts, "above "+cli.FormatFloat(*r.Above))
+		parts = append(parts, "above "+cmdutil.FormatFloat(*r.Above))
 	}
 	if r.Below != nil {
-		parts = append(parts, "below "+cli.FormatFloat(*r.Below))
+		parts = append(parts, "below "+cmdutil.FormatFloat(*r.Below))
 	}
 
 	between(formatOptionalInt(r.MinItems), formatOptionalInt(r.MaxItems), " items")
@@ -361,7 +361,7 @@ func formatOptionalFloat(v *float64) string {
 	if v == nil {
 		return ""
 	}
-	return cli.FormatFloat(*v)
+	return cmdutil.FormatFloat(*v)
 }
 
 func formatOptionalInt(v *int) string {

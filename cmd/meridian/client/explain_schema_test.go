@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
 func TestEveryFieldIsDocumented(t *testing.T) {
@@ -21,13 +21,13 @@ func TestEveryFieldIsDocumented(t *testing.T) {
 			t.Fatalf("lookupField(%q): found %v, error %v, want the field", path, ok, err)
 		}
 
-		b := cli.PageBuffer{Width: cli.MaxLineWidth} // as on a terminal
-		if err := printFieldDoc(&cli.GlobalFlags{Output: "table"}, &b, path, s, isRequired); err != nil {
+		b := cmdutil.PageBuffer{Width: cmdutil.MaxLineWidth} // as on a terminal
+		if err := printFieldDoc(&cmdutil.GlobalFlags{Output: "table"}, &b, path, s, isRequired); err != nil {
 			t.Error(err)
 		}
 
 		for l := range strings.Lines(b.String()) {
-			if len([]rune(l)) > cli.MaxLineWidth+1 {
+			if len([]rune(l)) > cmdutil.MaxLineWidth+1 {
 				t.Errorf("%s: a line is too long: %s", path, l)
 			}
 		}

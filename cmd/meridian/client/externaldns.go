@@ -16,11 +16,11 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/externaldns"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 )
 
-func externalDNSCommand(g *cli.GlobalFlags) *cobra.Command {
+func externalDNSCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var listen, health string
 	var zones, shared, removable []string
 	var createMonitors bool
@@ -51,14 +51,14 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 			}
 
 			log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
-			provider, err := externaldns.New(cmd.Context(), webhookCluster{conn}, cli.TrimEach(zones), log)
+			provider, err := externaldns.New(cmd.Context(), webhookCluster{conn}, cmdutil.TrimEach(zones), log)
 			if err != nil {
 				return err
 			}
 
-			provider.SharePools(cli.TrimEach(shared))
+			provider.SharePools(cmdutil.TrimEach(shared))
 			provider.CreateMonitors(createMonitors)
-			provider.AllowRemoval(cli.TrimEach(removable))
+			provider.AllowRemoval(cmdutil.TrimEach(removable))
 			group, ctx := errgroup.WithContext(cmd.Context())
 			group.Go(func() error { return serveHTTP(ctx, "--listen", listen, provider.Handler(), log) })
 
@@ -97,10 +97,10 @@ func serveHTTP(ctx context.Context, flag, addr string, h http.Handler, log *slog
 }
 
 // webhookCluster implements [externaldns.Cluster] with an API client.
-type webhookCluster struct{ conn *cli.Connection }
+type webhookCluster struct{ conn *cmdutil.Connection }
 
 // call sends a JSON request to the API and reads the response, within two minutes.
-func (w webhookCluster) call(ctx context.Context, method, path string, body []byte) (*cli.Response, error) {
+func (w webhookCluster) call(ctx context.Context, method, path string, body []byte) (*cmdutil.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(w.conn.Server, "/")+path, bytes.NewReader(body))
@@ -109,7 +109,7 @@ func (w webhookCluster) call(ctx context.Context, method, path string, body []by
 	}
 	req.Header.Set("Accept", "application/json")
 	req.Header.Set("Content-Type", "application/json")
-	return cli.ReadResponse(w.conn.Do(req))
+	return cmdutil.ReadResponse(w.conn.Do(req))
 }
 
 // Get decodes the API resource at path into into, if that is not nil, and returns the resource's revision.
@@ -121,7 +121,7 @@ func (w webhookCluster) Get(ctx context.Context, path string, into any) (uint64,
 	if err != nil || path == "/session" || path == "/cluster" { // these have no revision
 		return 0, err
 	}
-	return strconv.ParseUint(cli.UnquoteETag(strings.TrimPrefix(r.Revision(), "W/")), 10, 64)
+	return strconv.ParseUint(cmdutil.UnquoteETag(strings.TrimPrefix(r.Revision(), "W/")), 10, 64)
 }
 
 // Post sends body as JSON. If the API rejects it and a retry cannot help, the error wraps [externaldns.ErrRejected].
@@ -132,7 +132,7 @@ func (w webhookCluster) Post(ctx context.Context, path string, body any) error {
 	}
 
 	_, err = w.call(ctx, http.MethodPost, path, data)
-	r, ok := errors.AsType[*cli.APIError](err)
+	r, ok := errors.AsType[*cmdutil.APIError](err)
 	if !ok || r.Status >= http.StatusInternalServerError || r.Status == http.StatusTooManyRequests {
 		return err
 	}
@@ -140,7 +140,7 @@ func (w webhookCluster) Post(ctx context.Context, path string, body any) error {
 	for i := range r.Problems { // these positions refer to a request that the operator never sees
 		r.Problems[i].Line, r.Problems[i].Pointer = 0, ""
 	}
-	if cli.BreaksMaxRemoved(r) { // without the advice to override it, which the provider cannot do
+	if cmdutil.BreaksMaxRemoved(r) { // without the advice to override it, which the provider cannot do
 		return fmt.Errorf("%w: %w: %s", externaldns.ErrRejected, externaldns.ErrMassRemoval, r.Problems[0].Message)
 	}
 	return fmt.Errorf("%w: %w", externaldns.ErrRejected, r)

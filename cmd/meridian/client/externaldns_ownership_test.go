@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/externaldns"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -23,7 +23,7 @@ func (w *webhookFixture) wantRejected(why string, records ...string) {
 
 // restart replaces the provider with one that has other settings, and returns its log.
 func (w *webhookFixture) restart(token string, shared ...string) *strings.Builder {
-	conn, err := (&cli.GlobalFlags{Addr: w.addr, Token: token, Output: "table"}).Connect()
+	conn, err := (&cmdutil.GlobalFlags{Addr: w.addr, Token: token, Output: "table"}).Connect()
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -45,11 +45,11 @@ func TestWebhookKeepsNamesOutOfAnOperatorsPool(t *testing.T) {
 	intruder := webhookRecord("evil", "A", "192.0.2.66", "pool=web-eu")
 	w.wantRejected("belongs to service www.example.com", intruder)
 
-	conn, err := (&cli.GlobalFlags{Addr: w.addr, Token: webtest.Token, Output: "table"}).Connect()
+	conn, err := (&cmdutil.GlobalFlags{Addr: w.addr, Token: webtest.Token, Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
-	created, _, err := cli.Decode[api.TokenMade](cli.ReadResponse(conn.CreateToken(t.Context(), nil, api.TokenWrite{Name: "k8s", Role: "editor", Scopes: []string{"pool/*", "zone/*"}})))
+	created, _, err := cmdutil.Decode[api.TokenMade](cmdutil.ReadResponse(conn.CreateToken(t.Context(), nil, api.TokenWrite{Name: "k8s", Role: "editor", Scopes: []string{"pool/*", "zone/*"}})))
 	if err != nil {
 		t.Fatal(err)
 	}

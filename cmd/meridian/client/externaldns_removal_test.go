@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/externaldns"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -55,7 +55,7 @@ func TestWebhookDoubtsRemovalsAfterARestart(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWebhookFixture(t)
 			w.write("create", http.StatusNoContent, c.before...)
-			conn, err := (&cli.GlobalFlags{Addr: w.addr, Token: webtest.Token, Output: "table"}).Connect()
+			conn, err := (&cmdutil.GlobalFlags{Addr: w.addr, Token: webtest.Token, Output: "table"}).Connect()
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/externaldns"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -41,7 +41,7 @@ func newWebhookFixture(t *testing.T) *webhookFixture {
 	}))
 	t.Cleanup(counted.Close)
 
-	conn, err := (&cli.GlobalFlags{Addr: counted.URL, Token: webtest.Token, Output: "table"}).Connect()
+	conn, err := (&cmdutil.GlobalFlags{Addr: counted.URL, Token: webtest.Token, Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}

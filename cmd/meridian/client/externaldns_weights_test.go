@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/externaldns"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -36,7 +36,7 @@ func newKubeCluster(w *webhookFixture) *kubeCluster {
 
 // restart replaces the provider.
 func (k *kubeCluster) restart() {
-	conn, err := (&cli.GlobalFlags{Addr: k.addr, Token: k.token, Output: "table"}).Connect()
+	conn, err := (&cmdutil.GlobalFlags{Addr: k.addr, Token: k.token, Output: "table"}).Connect()
 	if err != nil {
 		k.t.Fatal(err)
 	}

@@ -3,12 +3,12 @@ package client
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // forceCommand returns meridian force, which marks a target up or down regardless of its health checks.
-func forceCommand(g *cli.GlobalFlags) *cobra.Command {
+func forceCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "force",
 		Short: "Force a target up or down, regardless of health checks",
@@ -25,7 +25,7 @@ end it, run meridian lift.`, `  meridian force down endpoint/web-us-east/a --rea
 		f := &controlFlags{body: api.ControlRequest{Action: "force-" + way.name}}
 		sub := &cobra.Command{
 			Use: way.name + " TARGET --reason TEXT", Short: way.short, Long: way.long + "\n\nTARGET is one of\n" + targetFormsHelp + ".", Example: way.example,
-			Args: cli.ExactlyOneArg("TARGET", targetForms), ValidArgsFunction: cli.CompleteArgs(g, cli.TargetNames),
+			Args: cmdutil.ExactlyOneArg("TARGET", targetForms), ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.TargetNames),
 			RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, g, args[0]) },
 		}
 		f.addFlags(sub, g)

@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func geoCommand(g *cli.GlobalFlags) *cobra.Command {
+func geoCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{Use: "geo", Short: "Look up the location of IP addresses", Args: cobra.NoArgs}
 	c.AddCommand(&cobra.Command{
 		Use:   "lookup ADDRESS...",
@@ -37,7 +37,7 @@ single location.`,
 }
 
 // lookupPlaces asks the node for the location of each address and prints the results.
-func lookupPlaces(cmd *cobra.Command, g *cli.GlobalFlags, addresses []string) error {
+func lookupPlaces(cmd *cobra.Command, g *cmdutil.GlobalFlags, addresses []string) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
@@ -46,7 +46,7 @@ func lookupPlaces(cmd *cobra.Command, g *cli.GlobalFlags, addresses []string) er
 	var items []json.RawMessage
 	var places []api.Where
 	for _, a := range addresses {
-		r, err := cli.ReadResponse(conn.LookupPlace(cmd.Context(), &api.LookupPlaceParams{Address: a}))
+		r, err := cmdutil.ReadResponse(conn.LookupPlace(cmd.Context(), &api.LookupPlaceParams{Address: a}))
 		if err != nil {
 			return err
 		}
@@ -105,12 +105,12 @@ func printPlaces(w io.Writer, places []api.Where) {
 		}
 
 		place := strings.Join(slices.DeleteFunc([]string{p.City, p.Subdivision, p.Country, p.Continent}, func(s string) bool { return s == "" }), ", ")
-		rows = append(rows, []string{p.Address, cli.OrDash(place), point, p.Network, number, by})
+		rows = append(rows, []string{p.Address, cmdutil.OrDash(place), point, p.Network, number, by})
 		credit(p.Database)
 		credit(p.AsnDatabase)
 	}
 
-	cli.PrintTable(w, []string{"ADDRESS", "PLACE", "COORDINATES", "NETWORK", "AS", "BY"}, rows)
+	cmdutil.PrintTable(w, []string{"ADDRESS", "PLACE", "COORDINATES", "NETWORK", "AS", "BY"}, rows)
 	for _, line := range credits {
 		fmt.Fprintln(w, line)
 	}

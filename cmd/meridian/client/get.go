@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -25,8 +25,8 @@ import (
 type resourceKind struct {
 	name  string
 	items string // what its rows are, if name does not say
-	list  func(*cli.Connection, context.Context) (*http.Response, error)
-	get   func(c *cli.Connection, ctx context.Context, name string) (*http.Response, error)
+	list  func(*cmdutil.Connection, context.Context) (*http.Response, error)
+	get   func(c *cmdutil.Connection, ctx context.Context, name string) (*http.Response, error)
 	// heading and rows define the table. A single object is printed as a list of one.
 	heading         []string
 	defaultLastCell string // the last column is omitted if every row has this value
@@ -37,13 +37,13 @@ type resourceKind struct {
 	minWidth        int                                              // the table is not cut to less
 }
 
-func getCommand(g *cli.GlobalFlags) *cobra.Command {
+func getCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	names := []string{"config", "records", "latency"}
 	var records api.ListRRsetsParams
 	var health api.ListHealthParams
 	var limit int
 	var period time.Duration
-	var w *cli.Watcher
+	var w *cmdutil.Watcher
 
 	for _, k := range getKinds {
 		names = append(names, k.name)
@@ -113,7 +113,7 @@ goes down, it reports that once and tries the next address or waits.`,
 		},
 	}
 
-	w = cli.AddWatchFlag(c)
+	w = cmdutil.AddWatchFlag(c)
 	c.Flags().StringVar(&records.Type, "type", "", "filter records by type")
 	c.Flags().StringVar(&records.After, "after", "", "continue a list of records or latencies after this item")
 	c.Flags().StringVar(&health.State, "state", "", "filter health by state, such as down,degraded")
@@ -121,7 +121,7 @@ goes down, it reports that once and tries the next address or waits.`,
 	c.Flags().StringVar(&health.Region, "region", "", "filter health by region")
 	c.Flags().StringVar(&health.Q, "search", "", "filter health by words or an address, such as 192.0.2.10")
 	c.Flags().IntVar(&limit, "limit", 1000, "maximum number of record sets or latency subjects (0 for all)")
-	c.Flags().Var((*cli.DurationFlag)(&period), "history", "show a server's health over this period, such as 24h (max 2160h)")
+	c.Flags().Var((*cmdutil.DurationFlag)(&period), "history", "show a server's health over this period, such as 24h (max 2160h)")
 	return c
 }
 
@@ -138,7 +138,7 @@ func splitObjectID(args []string) []string {
 }
 
 // runGet prints the resource that args name. names lists the valid kinds, for errors.
-func runGet(cmd *cobra.Command, g *cli.GlobalFlags, args, names []string, records api.ListRRsetsParams, health api.ListHealthParams, limit int, period time.Duration) error {
+func runGet(cmd *cobra.Command, g *cmdutil.GlobalFlags, args, names []string, records api.ListRRsetsParams, health api.ListHealthParams, limit int, period time.Duration) error {
 	if g.Output == "hcl" && len(args) == 1 && args[0] == "config" {
 		return printConfigHCL(cmd, *g)
 	}
@@ -171,12 +171,12 @@ func runGet(cmd *cobra.Command, g *cli.GlobalFlags, args, names []string, record
 			return fmt.Errorf("--state, --pool, --region and --search only work with get health and no endpoint name; they filter the list of all endpoints, as in meridian get health --pool NAME")
 		}
 		k.items = "matching servers"
-		k.list = func(c *cli.Connection, ctx context.Context) (*http.Response, error) {
+		k.list = func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) {
 			return c.ListHealth(ctx, &health)
 		}
 	}
 
-	if k.name == "health" && len(args) == 2 && cli.LooksLikeHost(args[1]) {
+	if k.name == "health" && len(args) == 2 && cmdutil.LooksLikeHost(args[1]) {
 		return getServerHealth(cmd, g, conn, args[1])
 	}
 	if !ok {
@@ -196,8 +196,8 @@ func unknownKind(args, kinds []string) error {
 }
 
 // narrowHealth returns the arguments of get health for a name alone. A pool or a region goes into the filter instead.
-func narrowHealth(ctx context.Context, g *cli.GlobalFlags, text string, filter *api.ListHealthParams) ([]string, error) {
-	target, err := g.ResolveTarget(ctx, text, cli.Kinds{policy.TargetEndpoint, policy.TargetPool, policy.TargetRegion})
+func narrowHealth(ctx context.Context, g *cmdutil.GlobalFlags, text string, filter *api.ListHealthParams) ([]string, error) {
+	target, err := g.ResolveTarget(ctx, text, cmdutil.Kinds{policy.TargetEndpoint, policy.TargetPool, policy.TargetRegion})
 	switch kind, name, _ := strings.Cut(target, "/"); {
 	case kind == policy.TargetPool && filter.Pool == "":
 		filter.Pool = name
@@ -224,24 +224,24 @@ func findKind(name string) (k resourceKind, ok bool) {
 }
 
 // printConfig prints the configuration document as YAML, or as JSON with -o json.
-func printConfig(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection) error {
+func printConfig(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection) error {
 	media, format := mediaYAML, document.YAML
 	if g.Output == "json" {
 		media, format = "application/json", document.JSON
 	}
 
-	r, err := cli.ReadResponse(conn.GetConfig(cmd.Context(), cli.WithHeader("Accept", media)))
+	r, err := cmdutil.ReadResponse(conn.GetConfig(cmd.Context(), cmdutil.WithHeader("Accept", media)))
 	if err != nil {
 		return err
 	}
 
-	_, err = cli.UnescapedWriter(cmd.OutOrStdout()).Write(document.EscapeInvisible(r.Body, format)) // no response may control the terminal
+	_, err = cmdutil.UnescapedWriter(cmd.OutOrStdout()).Write(document.EscapeInvisible(r.Body, format)) // no response may control the terminal
 	return err
 }
 
 // fetchAndPrint prints all objects of the kind, or only the first in names.
 func (k resourceKind) fetchAndPrint(
-	cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, names []string,
+	cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, names []string,
 ) error {
 	out := cmd.OutOrStdout()
 	call := func() (*http.Response, error) { return k.list(conn, cmd.Context()) }
@@ -252,8 +252,8 @@ func (k resourceKind) fetchAndPrint(
 		call = func() (*http.Response, error) { return k.get(conn, cmd.Context(), names[0]) }
 	}
 
-	r, err := cli.ReadResponse(call())
-	if cli.IsErrorKind(err, "not-found") && len(names) > 0 {
+	r, err := cmdutil.ReadResponse(call())
+	if cmdutil.IsErrorKind(err, "not-found") && len(names) > 0 {
 		return k.withAvailableNames(cmd.Context(), conn, err)
 	}
 	if err != nil {
@@ -283,7 +283,7 @@ func (k resourceKind) fetchAndPrint(
 
 	k.heading = k.withoutIdleColumn(rows)
 	heading := k.addHealthColumn(cmd.Context(), conn, addOwnerColumn(k.heading, rows, ownersOf(items)), rows, items)
-	cli.PrintTableWithin(out, max(k.minWidth, cli.LineWidth(out)), heading, rows)
+	cmdutil.PrintTableWithin(out, max(k.minWidth, cmdutil.LineWidth(out)), heading, rows)
 	switch {
 	case len(names) > 0 && k.detail != nil:
 		return k.detail(out, r.DisplayBody())
@@ -307,16 +307,16 @@ func (k resourceKind) withoutIdleColumn(rows [][]string) []string {
 }
 
 // withAvailableNames appends the names of the existing objects to a not-found error, unless it already lists them.
-func (k resourceKind) withAvailableNames(ctx context.Context, conn *cli.Connection, err error) error {
+func (k resourceKind) withAvailableNames(ctx context.Context, conn *cmdutil.Connection, err error) error {
 	if strings.Contains(err.Error(), ";") {
 		return err
 	}
 	var names []string
-	for _, n := range cli.ListedNames(k.list)(ctx, conn) {
+	for _, n := range cmdutil.ListedNames(k.list)(ctx, conn) {
 		name, _, _ := strings.Cut(n, "\t")
 		names = append(names, name)
 	}
-	return fmt.Errorf("%w; available: %s", err, cmp.Or(cli.ShortList(names), "none"))
+	return fmt.Errorf("%w; available: %s", err, cmp.Or(cmdutil.ShortList(names), "none"))
 }
 
 // rowPerItem returns a resourceKind.rows function that decodes each item as a T and formats it with row.
@@ -355,28 +355,28 @@ func printPoolEndpoints(w io.Writer, body []byte) error {
 		}
 
 		addresses = append(addresses, slices.Sorted(maps.Keys(e.Records))...)
-		rows = append(rows, []string{e.Name, strings.Join(addresses, ","), cli.OrDash(e.RegionOr(&p)), cli.OrDash(e.AZ), strconv.Itoa(e.WeightOr1())})
+		rows = append(rows, []string{e.Name, strings.Join(addresses, ","), cmdutil.OrDash(e.RegionOr(&p)), cmdutil.OrDash(e.AZ), strconv.Itoa(e.WeightOr1())})
 	}
 
 	fmt.Fprintln(w)
-	cli.PrintTable(w, addOwnerColumn([]string{"ENDPOINT", "ADDRESS", "REGION", "AZ", "WEIGHT"}, rows, owners), rows)
+	cmdutil.PrintTable(w, addOwnerColumn([]string{"ENDPOINT", "ADDRESS", "REGION", "AZ", "WEIGHT"}, rows, owners), rows)
 	return nil
 }
 
 // completeGet completes the kind and name arguments of get.
-func completeGet(g *cli.GlobalFlags, kinds []string) cobra.CompletionFunc {
+func completeGet(g *cmdutil.GlobalFlags, kinds []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) == 0 {
-			return cli.FilterByPrefix(slices.Clone(kinds), prefix), cobra.ShellCompDirectiveNoFileComp
+			return cmdutil.FilterByPrefix(slices.Clone(kinds), prefix), cobra.ShellCompDirectiveNoFileComp
 		}
 
 		from := kindNames(args[0])
 		if args[0] == "records" {
-			from = cli.ZoneNames
+			from = cmdutil.ZoneNames
 		}
 		if k, ok := findKind(args[0]); len(args) > 1 || (ok && k.get == nil) {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return cli.FilterByPrefix(g.Completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp
+		return cmdutil.FilterByPrefix(g.Completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }

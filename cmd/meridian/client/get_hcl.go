@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/externaldns"
 	"github.com/meridian-gtm/meridian/cmd/internal/tfconfig"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -33,7 +33,7 @@ provider "meridian" {
 `
 
 // printConfigHCL prints the cluster as resource and import blocks.
-func printConfigHCL(cmd *cobra.Command, g cli.GlobalFlags) error {
+func printConfigHCL(cmd *cobra.Command, g cmdutil.GlobalFlags) error {
 	g.Output = "json" // so that the responses' text is not escaped for a terminal
 	conn, err := g.Connect()
 	if err != nil {
@@ -48,16 +48,16 @@ func printConfigHCL(cmd *cobra.Command, g cli.GlobalFlags) error {
 	}
 
 	for _, owner := range slices.Sorted(maps.Keys(e.foreign)) {
-		e.notes = append(e.notes, fmt.Sprintf("# Left out: %s managed by %s.\n", cli.CountText(e.foreign[owner], "object"), tfconfig.Quote(owner)))
+		e.notes = append(e.notes, fmt.Sprintf("# Left out: %s managed by %s.\n", cmdutil.CountText(e.foreign[owner], "object"), tfconfig.Quote(owner)))
 	}
 
-	_, err = io.WriteString(cli.UnescapedWriter(cmd.OutOrStdout()), hclHeader+strings.Join(e.notes, "")+"\n"+tfconfig.Preamble+hclProvider+tfconfig.Write(e.blocks))
+	_, err = io.WriteString(cmdutil.UnescapedWriter(cmd.OutOrStdout()), hclHeader+strings.Join(e.notes, "")+"\n"+tfconfig.Preamble+hclProvider+tfconfig.Write(e.blocks))
 	return err
 }
 
 // hclExport collects the blocks for a cluster.
 type hclExport struct {
-	conn    *cli.Connection
+	conn    *cmdutil.Connection
 	blocks  []tfconfig.Block
 	notes   []string       // comments on what is left out
 	foreign map[string]int // the number of objects of each other owner
@@ -65,7 +65,7 @@ type hclExport struct {
 
 // get decodes the response at the path made of the given segments.
 func (e *hclExport) get(ctx context.Context, into any, path ...string) error {
-	r, err := cli.ReadResponse(e.conn.Get(ctx, path...))
+	r, err := cmdutil.ReadResponse(e.conn.Get(ctx, path...))
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (e *hclExport) addCredentials(ctx context.Context) error {
 		path, text string
 		into       any
 	}{{"secrets", "secrets", &secrets}, {"tsig-keys", "TSIG keys", &keys}} {
-		if err := e.get(ctx, list.into, list.path); cli.IsErrorKind(err, "forbidden") {
+		if err := e.get(ctx, list.into, list.path); cmdutil.IsErrorKind(err, "forbidden") {
 			e.notes = append(e.notes, "# Left out: the "+list.text+", which this token may not list.\n")
 		} else if err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -31,7 +31,7 @@ func healthNote(h api.EndpointHealth) string {
 	if slices.ContainsFunc(h.Checks, func(c api.CheckHealth) bool { return c.Circuit == "half-open" }) {
 		notes = append(notes, "recovering")
 	}
-	return cli.OrDash(strings.Join(notes, "; "))
+	return cmdutil.OrDash(strings.Join(notes, "; "))
 }
 
 // stateSince returns when an endpoint's state began, or the zero time if the node does not tell. A server that is down
@@ -53,11 +53,11 @@ func sinceText(at time.Time) string {
 	if at.IsZero() {
 		return "-"
 	}
-	return cli.FormatDay(at, "15:04:05Z")
+	return cmdutil.FormatDay(at, "15:04:05Z")
 }
 
 // noteDrainedAndDown says how many servers that are down a filter has left out, because their state is drained.
-func noteDrainedAndDown(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, filter api.ListHealthParams) {
+func noteDrainedAndDown(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, filter api.ListHealthParams) {
 	given := filter.State
 	if states := strings.Split(given, ","); !slices.Contains(states, "down") || slices.Contains(states, "drained") {
 		return
@@ -69,7 +69,7 @@ func noteDrainedAndDown(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connec
 	}
 
 	filter.State = "drained"
-	list, _, err := cli.Decode[api.HealthList](cli.ReadResponse(conn.ListHealth(cmd.Context(), &filter)))
+	list, _, err := cmdutil.Decode[api.HealthList](cmdutil.ReadResponse(conn.ListHealth(cmd.Context(), &filter)))
 	down := slices.DeleteFunc(list.Items, func(h api.EndpointHealth) bool {
 		if h.Label != nil { // unlike Measured, it knows a healthy standby
 			return h.Label.DrainedDown == 0
@@ -119,7 +119,7 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 	printHealthNotes(w, h)
 	for _, c := range h.Checks {
 		v := c.Verdict
-		fmt.Fprintf(w, "\nMonitor %s: %s", c.Monitor, cli.ColourStatus(w, string(v.Status)))
+		fmt.Fprintf(w, "\nMonitor %s: %s", c.Monitor, cmdutil.ColourStatus(w, string(v.Status)))
 		if v.Status == "up" && v.Ramp < 100 {
 			fmt.Fprintf(w, " with %d %% of its clients", v.Ramp)
 		}
@@ -141,10 +141,10 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 // printHealthNotes prints what is known of an endpoint apart from its checks.
 func printHealthNotes(w io.Writer, h api.EndpointHealth) {
 	if h.Why != "" {
-		fmt.Fprintf(w, "\n%s: %s\n", cli.ColourStatus(w, string(h.Effective)), h.Why)
+		fmt.Fprintf(w, "\n%s: %s\n", cmdutil.ColourStatus(w, string(h.Effective)), h.Why)
 	}
 	if h.DrainReason != "" {
-		fmt.Fprintf(w, "\nDrained since %s: %s\n", cli.FormatTime(h.DrainedSince), h.DrainReason)
+		fmt.Fprintf(w, "\nDrained since %s: %s\n", cmdutil.FormatTime(h.DrainedSince), h.DrainReason)
 	}
 	if h.FailureRate != nil && h.PoolFailureRate != nil && *h.FailureRate+*h.PoolFailureRate > 0 {
 		fmt.Fprintf(w, "\n%d%% of its recent probes failed, and %d%% of its pool's\n", *h.FailureRate, *h.PoolFailureRate)
@@ -158,7 +158,7 @@ func printHealthNotes(w io.Writer, h api.EndpointHealth) {
 
 	if r := h.Resolved; r.Name != "" {
 		if len(r.Addresses) > 0 {
-			fmt.Fprintf(w, "\n%s resolves to %s (since %s, TTL up to %d s)\n", r.Name, strings.Join(r.Addresses, ", "), cli.FormatDay(r.Since, "15:04:05Z"), r.Ttl)
+			fmt.Fprintf(w, "\n%s resolves to %s (since %s, TTL up to %d s)\n", r.Name, strings.Join(r.Addresses, ", "), cmdutil.FormatDay(r.Since, "15:04:05Z"), r.Ttl)
 		} else if r.Problem == "" {
 			fmt.Fprintf(w, "\n%s is not resolved yet\n", r.Name)
 		}
@@ -207,7 +207,7 @@ func printHealthWarnings(w io.Writer, items []json.RawMessage) error {
 	}
 
 	for _, cause := range causes {
-		fmt.Fprintf(w, "%s: %s\n", cli.ShortList(endpoints[cause]), cause)
+		fmt.Fprintf(w, "%s: %s\n", cmdutil.ShortList(endpoints[cause]), cause)
 	}
 	for _, text := range notes {
 		fmt.Fprintln(w, text)
@@ -308,11 +308,11 @@ func printVantageReports(w io.Writer, c api.CheckHealth) {
 		if v.Against > 0 {
 			opinion += fmt.Sprintf(" (%d against)", v.Against)
 		}
-		rows = append(rows, []string{v.Vantage, opinion, cli.OrDash(ballots[v.Vantage]), cli.OrDash(cli.RoundDuration(v.Latency)), cli.RoundDuration(v.Age) + " ago", cli.OrDash(v.Error)})
+		rows = append(rows, []string{v.Vantage, opinion, cmdutil.OrDash(ballots[v.Vantage]), cmdutil.OrDash(cmdutil.RoundDuration(v.Latency)), cmdutil.RoundDuration(v.Age) + " ago", cmdutil.OrDash(v.Error)})
 	}
 
 	if len(rows) > 0 {
-		cli.PrintTable(w, []string{"FROM", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows)
+		cmdutil.PrintTable(w, []string{"FROM", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows)
 	}
 	if v := c.Verdict; len(rows) > 0 && len(ballots) > 0 && !v.SinceAt.IsZero() {
 		fmt.Fprintf(w, "VOTED is from the last decision, and not from now. The check has been %s since %s.\n", v.Status, sinceText(v.SinceAt))
@@ -321,14 +321,14 @@ func printVantageReports(w io.Writer, c api.CheckHealth) {
 
 // printSignal prints the state of a signal, which takes the place of vantage reports for a signal monitor.
 func printSignal(w io.Writer, v api.HealthVoice) {
-	status, given := string(v.Status), cli.RoundDuration(v.Age)+" ago"
+	status, given := string(v.Status), cmdutil.RoundDuration(v.Age)+" ago"
 	switch {
 	case v.Status == "unknown":
 		status, given = "-", "never"
 	case !v.Fresh:
 		status += " (stale)"
 	}
-	cli.PrintTable(w, []string{"SIGNAL", "SAYS", "GIVEN", "WHY"}, [][]string{{strings.TrimPrefix(v.Vantage, policy.SignalVantagePrefix), status, given, cli.OrDash(v.Error)}})
+	cmdutil.PrintTable(w, []string{"SIGNAL", "SAYS", "GIVEN", "WHY"}, [][]string{{strings.TrimPrefix(v.Vantage, policy.SignalVantagePrefix), status, given, cmdutil.OrDash(v.Error)}})
 }
 
 // printLatestError prints the error of a check's newest failed probe in full, because it may end with its remedy.
@@ -359,15 +359,15 @@ func printSamples(w io.Writer, c api.CheckHealth) {
 		for _, s := range v.Samples {
 			p := s.Phases
 			rows = append(rows, []string{
-				v.Vantage, s.At.UTC().Format("15:04:05.0Z"), cli.RoundDuration(s.Took), cli.OrDash(cli.RoundDuration(p.Dns)), cli.OrDash(cli.RoundDuration(p.Connect)),
-				cli.OrDash(cli.RoundDuration(p.Tls)), cli.OrDash(cli.RoundDuration(p.FirstByte)), probeResultText(s) + certificateExpiryNote(s),
+				v.Vantage, s.At.UTC().Format("15:04:05.0Z"), cmdutil.RoundDuration(s.Took), cmdutil.OrDash(cmdutil.RoundDuration(p.Dns)), cmdutil.OrDash(cmdutil.RoundDuration(p.Connect)),
+				cmdutil.OrDash(cmdutil.RoundDuration(p.Tls)), cmdutil.OrDash(cmdutil.RoundDuration(p.FirstByte)), probeResultText(s) + certificateExpiryNote(s),
 			})
 		}
 	}
 
 	if len(rows) > 0 {
 		fmt.Fprintln(w, "\nLast samples")
-		cli.PrintTable(w, []string{"FROM", "AT", "TOOK", "DNS", "CONNECT", "TLS", "1ST BYTE", "RESULT"}, rows)
+		cmdutil.PrintTable(w, []string{"FROM", "AT", "TOOK", "DNS", "CONNECT", "TLS", "1ST BYTE", "RESULT"}, rows)
 	}
 }
 
@@ -402,11 +402,11 @@ func edgeText(e api.VerdictEdge) string {
 func printVerdictChanges(w io.Writer, title string, edges []api.VerdictEdge) {
 	var rows [][]string
 	for _, e := range edges {
-		rows = append(rows, []string{e.At.UTC().Format("2006-01-02 15:04:05Z"), string(e.Was), edgeText(e), cli.OrDash(ballotText(e.Ballots))})
+		rows = append(rows, []string{e.At.UTC().Format("2006-01-02 15:04:05Z"), string(e.Was), edgeText(e), cmdutil.OrDash(ballotText(e.Ballots))})
 	}
 	if len(rows) > 0 {
 		fmt.Fprintln(w, "\n"+title)
-		cli.PrintTable(w, []string{"AT", "WAS", "IS", "VOTES"}, rows)
+		cmdutil.PrintTable(w, []string{"AT", "WAS", "IS", "VOTES"}, rows)
 	}
 }
 

@@ -9,14 +9,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // getHealthHistory prints an endpoint's health, or a service's availability, over the given period before now.
 func getHealthHistory(
-	cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, args []string, period time.Duration,
+	cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, args []string, period time.Duration,
 ) error {
 	if k, _ := findKind(args[0]); k.name != "health" || len(args) != 2 {
 		return fmt.Errorf("--history needs one endpoint or service: meridian get health POOL/ENDPOINT --history %v", period)
@@ -26,7 +26,7 @@ func getHealthHistory(
 	}
 
 	_, notAddress := netip.ParseAddr(args[1])
-	if name := strings.TrimPrefix(args[1], "service/"); notAddress != nil && cli.LooksLikeHost(name) {
+	if name := strings.TrimPrefix(args[1], "service/"); notAddress != nil && cmdutil.LooksLikeHost(name) {
 		return showAvailability(cmd, g, name, api.GetAvailabilityParams{Over: period.String()})
 	}
 	if period == time.Duration(policy.HistorySpan) {
@@ -38,7 +38,7 @@ func getHealthHistory(
 		return err
 	}
 
-	h, r, err := cli.Decode[api.EndpointHistory](cli.ReadResponse(conn.GetHealthHistory(cmd.Context(), endpoint, &api.GetHealthHistoryParams{From: time.Now().Add(-period).UTC().Truncate(time.Second)})))
+	h, r, err := cmdutil.Decode[api.EndpointHistory](cmdutil.ReadResponse(conn.GetHealthHistory(cmd.Context(), endpoint, &api.GetHealthHistoryParams{From: time.Now().Add(-period).UTC().Truncate(time.Second)})))
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func getHealthHistory(
 }
 
 func printHealthHistory(w io.Writer, h api.EndpointHistory) {
-	fmt.Fprintf(w, "%s from %s to %s, in steps of %s\n", policy.EndpointPath(h.Endpoint), cli.FormatTime(h.From), cli.FormatTime(h.To), cli.RoundDuration(h.Step))
+	fmt.Fprintf(w, "%s from %s to %s, in steps of %s\n", policy.EndpointPath(h.Endpoint), cmdutil.FormatTime(h.From), cmdutil.FormatTime(h.To), cmdutil.RoundDuration(h.Step))
 	if len(h.Checks) == 0 {
 		fmt.Fprintln(w, "This endpoint has no monitor.")
 	}
@@ -66,7 +66,7 @@ func printHealthHistory(w io.Writer, h api.EndpointHistory) {
 		}
 
 		if len(rows) > 0 {
-			cli.PrintTable(w, []string{"VANTAGE", "MEAN", "LONGEST", "LOST"}, rows)
+			cmdutil.PrintTable(w, []string{"VANTAGE", "MEAN", "LONGEST", "LOST"}, rows)
 		}
 		printVerdictChanges(w, "Changes", c.Changes)
 	}
@@ -133,7 +133,7 @@ func vantageSummaryRow(v api.VantageHistory) []string {
 
 	mean := "-"
 	if good > 0 {
-		mean = cli.RoundDuration((sum / time.Duration(good)).String())
+		mean = cmdutil.RoundDuration((sum / time.Duration(good)).String())
 	}
-	return []string{v.Vantage, mean, cli.RoundDuration(longest.String()), fmt.Sprintf("%.2f %%", 100*lost/float64(max(1, len(v.Points))))}
+	return []string{v.Vantage, mean, cmdutil.RoundDuration(longest.String()), fmt.Sprintf("%.2f %%", 100*lost/float64(max(1, len(v.Points))))}
 }

@@ -6,13 +6,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // getLatency prints the latencies of one subject, or of up to limit subjects.
-func getLatency(cmd *cobra.Command, g *cli.GlobalFlags, args []string, after string, limit int) error {
+func getLatency(cmd *cobra.Command, g *cmdutil.GlobalFlags, args []string, after string, limit int) error {
 	if limit < 0 {
 		return fmt.Errorf("--limit %d is negative; use 0 for no limit", limit)
 	}
@@ -34,7 +34,7 @@ func getLatency(cmd *cobra.Command, g *cli.GlobalFlags, args []string, after str
 	var all api.LatencyPage
 	all.Items, all.Next, err = fetchPages(limit, params.After, func(pageSize int, after string) ([]api.Latency, string, error) {
 		params.Limit, params.After = pageSize, after
-		page, _, err := cli.Decode[api.LatencyPage](cli.ReadResponse(conn.ListLatency(cmd.Context(), &params)))
+		page, _, err := cmdutil.Decode[api.LatencyPage](cmdutil.ReadResponse(conn.ListLatency(cmd.Context(), &params)))
 		return page.Items, page.Next, err
 	})
 	if err != nil {
@@ -54,13 +54,13 @@ func getLatency(cmd *cobra.Command, g *cli.GlobalFlags, args []string, after str
 	var rows [][]string
 	for _, l := range all.Items {
 		for _, r := range l.Regions {
-			rows = append(rows, []string{l.Subject, r.Region, cli.FormatFloat(r.Ms), strconv.Itoa(r.Samples), cli.FormatTime(r.At), cli.FormatTime(r.ExpiresAt)})
+			rows = append(rows, []string{l.Subject, r.Region, cmdutil.FormatFloat(r.Ms), strconv.Itoa(r.Samples), cmdutil.FormatTime(r.At), cmdutil.FormatTime(r.ExpiresAt)})
 		}
 	}
 
-	cli.PrintTable(out, []string{"SUBJECT", "REGION", "MS", "SAMPLES", "SINCE", "UNTIL"}, rows)
+	cmdutil.PrintTable(out, []string{"SUBJECT", "REGION", "MS", "SAMPLES", "SINCE", "UNTIL"}, rows)
 	if all.Next != "" {
-		fmt.Fprintf(out, "Next page: --after %s\n", cli.ShellQuote(all.Next))
+		fmt.Fprintf(out, "Next page: --after %s\n", cmdutil.ShellQuote(all.Next))
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -19,11 +19,11 @@ import (
 // primariesKind defines get primaries, which shows the endpoint that receives each pool's database writes.
 var primariesKind = resourceKind{
 	name: "primaries",
-	list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListPrimaries(ctx) },
+	list: func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) { return c.ListPrimaries(ctx) },
 
 	heading: []string{"POOL", "PRIMARY", "SINCE", "BEFORE", "STATE"},
 	rows: rowPerItem(func(p api.Primary) []string {
-		return []string{p.Pool, cli.OrDash(p.Endpoint), cli.FormatTimeOrDash(p.Since), cli.OrDash(p.Before), primaryStateText(p, time.Now())}
+		return []string{p.Pool, cmdutil.OrDash(p.Endpoint), cmdutil.FormatTimeOrDash(p.Since), cmdutil.OrDash(p.Before), primaryStateText(p, time.Now())}
 	}),
 }
 
@@ -66,7 +66,7 @@ func handoverStateText(h api.Handover) string {
 func handoverText(h api.Handover) string {
 	switch {
 	case h.Phase == policy.HandoverLowering:
-		return fmt.Sprintf("lowering: answers with longer TTLs expire at %s, then a new primary takes over from %s/%s", cli.FormatTime(h.Until), h.Pool, h.From)
+		return fmt.Sprintf("lowering: answers with longer TTLs expire at %s, then a new primary takes over from %s/%s", cmdutil.FormatTime(h.Until), h.Pool, h.From)
 	case h.Phase == policy.HandoverSwitching:
 		return fmt.Sprintf("switching: %s/%s was asked to take over from %s", h.Pool, h.To, h.From)
 	case h.WritersLeft:
@@ -81,7 +81,7 @@ func handoverText(h api.Handover) string {
 func handoverBrief(h api.Handover) string {
 	switch {
 	case h.Phase == policy.HandoverLowering:
-		return "lowering until " + cli.FormatTime(h.Until)
+		return "lowering until " + cmdutil.FormatTime(h.Until)
 	case h.Phase == policy.HandoverSwitching:
 		return "switching to " + h.To
 	case h.Problem != "":

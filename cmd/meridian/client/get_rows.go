@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/accesscmd"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
@@ -32,8 +32,8 @@ var getKinds = func() []resourceKind {
 		}
 
 		k.name = o.Path
-		k.list = func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.Get(ctx, o.Path) }
-		k.get = func(c *cli.Connection, ctx context.Context, n string) (*http.Response, error) {
+		k.list = func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) { return c.Get(ctx, o.Path) }
+		k.get = func(c *cmdutil.Connection, ctx context.Context, n string) (*http.Response, error) {
 			return c.Get(ctx, o.Path, n)
 		}
 		list = append(list, k)
@@ -48,7 +48,7 @@ var objectColumns = map[string]resourceKind{
 		heading: []string{"NAME", "PLACE", "PROVIDER", "AZS"},
 		rows: rowPerItem(func(r policy.Region) []string {
 			return []string{
-				r.Name, cli.OrDash(placeText(r.Place)), cli.OrDash(r.Provider), cli.OrDash(strings.Join(r.AZs, ",")),
+				r.Name, cmdutil.OrDash(placeText(r.Place)), cmdutil.OrDash(r.Provider), cmdutil.OrDash(strings.Join(r.AZs, ",")),
 			}
 		}),
 		health: endpointCounts(func(h api.PoolHealth) (string, api.EndpointState, *api.StateLabel) {
@@ -68,7 +68,7 @@ var objectColumns = map[string]resourceKind{
 	"pools": {
 		heading: []string{"NAME", "REGION", "MONITOR", "ENDPOINTS", "NEEDS"},
 		rows: rowPerItem(func(p policy.Pool) []string {
-			return []string{p.Name, cli.OrDash(p.Region), cli.OrDash(p.Monitor), strconv.Itoa(len(p.Endpoints)), minAvailableText(&p)}
+			return []string{p.Name, cmdutil.OrDash(p.Region), cmdutil.OrDash(p.Monitor), strconv.Itoa(len(p.Endpoints)), minAvailableText(&p)}
 		}),
 		detail: printPoolEndpoints,
 		health: endpointCounts(func(h api.PoolHealth) (string, api.EndpointState, *api.StateLabel) {
@@ -78,7 +78,7 @@ var objectColumns = map[string]resourceKind{
 	"services": {
 		heading: []string{"NAME", "TTL", "STEERING"},
 		rows: rowPerItem(func(s policy.Service) []string {
-			name := cli.WithUnicodeName(s.ID())
+			name := cmdutil.WithUnicodeName(s.ID())
 			if n := len(s.Owners()) - 1; n > 0 {
 				name += fmt.Sprintf(" +%d", n)
 			}
@@ -93,7 +93,7 @@ var objectColumns = map[string]resourceKind{
 			if p.DownWhen > 0 {
 				when = p.DownWhen.String()
 			}
-			return []string{p.Name, cli.OrDash(when)}
+			return []string{p.Name, cmdutil.OrDash(when)}
 		}),
 	},
 	"zone-transfers": transferColumns,
@@ -110,7 +110,7 @@ var objectColumns = map[string]resourceKind{
 	"places": {
 		heading: []string{"NETWORK", "PLACE", "CITY", "SUBDIVISION", "COUNTRY", "CONTINENT"},
 		rows: rowPerItem(func(o location.Override) []string {
-			return []string{o.ID(), cli.OrDash(placeText(o.Place)), cli.OrDash(o.City), cli.OrDash(o.Subdivision), cli.OrDash(o.Country), cli.OrDash(o.Continent)}
+			return []string{o.ID(), cmdutil.OrDash(placeText(o.Place)), cmdutil.OrDash(o.City), cmdutil.OrDash(o.Subdivision), cmdutil.OrDash(o.Country), cmdutil.OrDash(o.Continent)}
 		}),
 	},
 }
@@ -148,36 +148,40 @@ func genericRows(o policy.ObjectKind) func([]json.RawMessage) ([][]string, error
 var statusKinds = []resourceKind{
 	{
 		name: "notifications",
-		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListNotifications(ctx) },
+		list: func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) {
+			return c.ListNotifications(ctx)
+		},
 
 		heading: accesscmd.ReceiverHeading,
 		rows:    rowPerItem(accesscmd.ReceiverRow),
 	},
 	{
 		name: "revisions",
-		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListRevisions(ctx, nil) },
+		list: func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) {
+			return c.ListRevisions(ctx, nil)
+		},
 
 		heading: revisionHeading,
 		rows:    rowPerItem(revisionRow),
 	},
 	{
 		name: "zones",
-		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListZones(ctx) },
-		get: func(c *cli.Connection, ctx context.Context, n string) (*http.Response, error) {
+		list: func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) { return c.ListZones(ctx) },
+		get: func(c *cmdutil.Connection, ctx context.Context, n string) (*http.Response, error) {
 			return c.GetZone(ctx, n)
 		},
 
 		heading:         []string{"ZONE", "RECORDS", "REVISION", "DNSSEC"},
 		defaultLastCell: "unsigned",
 		rows: rowPerItem(func(z api.ZoneSummary) []string {
-			return []string{cli.WithUnicodeName(z.Name), strconv.Itoa(z.Records), strconv.FormatUint(z.Revision, 10), cmp.Or(z.Dnssec, "unsigned")}
+			return []string{cmdutil.WithUnicodeName(z.Name), strconv.Itoa(z.Records), strconv.FormatUint(z.Revision, 10), cmp.Or(z.Dnssec, "unsigned")}
 		}),
 		detail: printZoneRecords,
 	},
 	{
 		name: "controls",
-		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListControls(ctx) },
-		get: func(c *cli.Connection, ctx context.Context, n string) (*http.Response, error) {
+		list: func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) { return c.ListControls(ctx) },
+		get: func(c *cmdutil.Connection, ctx context.Context, n string) (*http.Response, error) {
 			return c.GetControl(ctx, n)
 		},
 
@@ -189,8 +193,10 @@ var statusKinds = []resourceKind{
 	primariesKind,
 	{
 		name: "health", items: "servers",
-		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, nil) },
-		get: func(c *cli.Connection, ctx context.Context, n string) (*http.Response, error) {
+		list: func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) {
+			return c.ListHealth(ctx, nil)
+		},
+		get: func(c *cmdutil.Connection, ctx context.Context, n string) (*http.Response, error) {
 			return c.GetHealth(ctx, n)
 		},
 
@@ -199,25 +205,25 @@ var statusKinds = []resourceKind{
 		minWidth:        130, // a cut name or address is useless in an incident
 		rows: rowPerItem(func(h api.EndpointHealth) []string {
 			since := sinceText(stateSince(h))
-			return []string{policy.EndpointPath(h.Endpoint), cli.OrDash(h.Region), measuredStatusText(h), string(h.Effective), agreementText(h), since, cli.OrDash(strings.Join(h.Addresses, ",")), healthNote(h)}
+			return []string{policy.EndpointPath(h.Endpoint), cmdutil.OrDash(h.Region), measuredStatusText(h), string(h.Effective), agreementText(h), since, cmdutil.OrDash(strings.Join(h.Addresses, ",")), healthNote(h)}
 		}),
 		detail: printEndpointHealth,
 		footer: printHealthWarnings,
 	},
 	{
 		name: "loads",
-		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListLoad(ctx) },
+		list: func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) { return c.ListLoad(ctx) },
 
 		heading: []string{"TARGET", "LOAD", "SINCE", "UNTIL"}, // times are UTC, by the cluster's clock
 		rows: rowPerItem(func(l api.Load) []string {
-			return []string{l.Target, cli.FormatFloat(l.Value), cli.FormatTime(l.At), cli.FormatTime(l.ExpiresAt)}
+			return []string{l.Target, cmdutil.FormatFloat(l.Value), cmdutil.FormatTime(l.At), cmdutil.FormatTime(l.ExpiresAt)}
 		}),
 	},
 	sourcesKind,
 	{
 		name: "signals",
-		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListSignals(ctx) },
-		get: func(c *cli.Connection, ctx context.Context, n string) (*http.Response, error) {
+		list: func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) { return c.ListSignals(ctx) },
+		get: func(c *cmdutil.Connection, ctx context.Context, n string) (*http.Response, error) {
 			return c.GetSignal(ctx, n)
 		},
 
@@ -227,12 +233,12 @@ var statusKinds = []resourceKind{
 			if v.Stale {
 				status += " (stale)"
 			}
-			return []string{v.Name, status, cmp.Or(v.ActorName, v.Actor, "-"), cli.FormatTime(v.At), cli.FormatTime(v.StaleAt), cli.OrDash(v.Reason)}
+			return []string{v.Name, status, cmp.Or(v.ActorName, v.Actor, "-"), cmdutil.FormatTime(v.At), cmdutil.FormatTime(v.StaleAt), cmdutil.OrDash(v.Reason)}
 		}),
 	},
 	{
 		name:    "secrets",
-		list:    func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListSecrets(ctx) },
+		list:    func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) { return c.ListSecrets(ctx) },
 		heading: []string{"NAME"},
 		rows:    rowPerItem(func(s api.SecretName) []string { return []string{s.Name} }),
 	},
@@ -244,7 +250,7 @@ var controlHeading = []string{"ID", "ACTION", "TARGET", "STATE", "BY", "SINCE", 
 func controlRow(v api.Control) []string {
 	until := "no end"
 	if !v.ExpiresAt.IsZero() {
-		until = cli.FormatDay(v.ExpiresAt, "15:04Z")
+		until = cmdutil.FormatDay(v.ExpiresAt, "15:04Z")
 	}
 
 	state := string(v.Window.State)
@@ -290,14 +296,14 @@ func controlRow(v api.Control) []string {
 	case v.Ineffective != "":
 		state += ", without effect"
 	case len(v.Escaped) > 0:
-		state += ", " + cli.CountText(len(v.Escaped), "server") + " escaped"
+		state += ", " + cmdutil.CountText(len(v.Escaped), "server") + " escaped"
 	}
 
 	target := v.Target
 	if len(v.Also) > 0 {
 		target += fmt.Sprintf(" (+%d)", len(v.Also))
 	}
-	return []string{v.Id, action, target, state, cmp.Or(v.ActorName, v.Actor), cli.FormatDay(v.CreatedAt, "15:04Z"), until, v.Reason}
+	return []string{v.Id, action, target, state, cmp.Or(v.ActorName, v.Actor), cmdutil.FormatDay(v.CreatedAt, "15:04Z"), until, v.Reason}
 }
 
 // ruleRequirementsText lists what a safety rule requires.

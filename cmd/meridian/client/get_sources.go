@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // sourcesKind defines get sources, which lists the access logs and loads that have reported.
 var sourcesKind = resourceKind{
 	name: "sources",
-	list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListSources(ctx) },
+	list: func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) { return c.ListSources(ctx) },
 
 	heading: []string{"ID", "STATE", "LAST REPORT", "ERRORS"},
 	rows: rowPerItem(func(s api.TrafficSource) []string {
@@ -21,7 +21,7 @@ var sourcesKind = resourceKind{
 			state = "silent"
 		}
 		if !s.LastAt.IsZero() {
-			last = cli.FormatTime(s.LastAt)
+			last = cmdutil.FormatTime(s.LastAt)
 		}
 		return []string{s.Id, state, last, errorsText(s.Requests)}
 	}),
@@ -32,8 +32,8 @@ func errorsText(r *api.LoggedRequests) string {
 	if r == nil {
 		return "not measured"
 	}
-	return fmt.Sprintf("%v%% of %s", r.ErrorPercent, cli.CountText(int(r.Count), "recent request"))
+	return fmt.Sprintf("%v%% of %s", r.ErrorPercent, cmdutil.CountText(int(r.Count), "recent request"))
 }
 
 // forgetCommandLine returns the command that forgets a source.
-func forgetCommandLine(id string) string { return "meridian source forget " + cli.ShellQuote(id) }
+func forgetCommandLine(id string) string { return "meridian source forget " + cmdutil.ShellQuote(id) }

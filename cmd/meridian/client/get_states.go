@@ -6,17 +6,17 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // A healthColumn fetches the health of one kind of object, and returns a function that gives an item's cell.
-type healthColumn func(context.Context, *cli.Connection) (cell func(item json.RawMessage) string, err error)
+type healthColumn func(context.Context, *cmdutil.Connection) (cell func(item json.RawMessage) string, err error)
 
 // addHealthColumn appends each item's health to its row, and returns the table's heading. It shows "unknown" if the
 // request fails.
-func (k resourceKind) addHealthColumn(ctx context.Context, conn *cli.Connection, heading []string, rows [][]string, items []json.RawMessage) []string {
+func (k resourceKind) addHealthColumn(ctx context.Context, conn *cmdutil.Connection, heading []string, rows [][]string, items []json.RawMessage) []string {
 	if k.health == nil {
 		return heading
 	}
@@ -33,8 +33,8 @@ func (k resourceKind) addHealthColumn(ctx context.Context, conn *cli.Connection,
 }
 
 // serviceHealth is the healthColumn of services. It shows what their clients get.
-func serviceHealth(ctx context.Context, conn *cli.Connection) (func(json.RawMessage) string, error) {
-	report, _, err := cli.Decode[api.StatusReport](cli.ReadResponse(
+func serviceHealth(ctx context.Context, conn *cmdutil.Connection) (func(json.RawMessage) string, error) {
+	report, _, err := cmdutil.Decode[api.StatusReport](cmdutil.ReadResponse(
 		conn.GetStatus(ctx, &api.GetStatusParams{ByService: true})))
 	return func(item json.RawMessage) string {
 		var s policy.Service
@@ -51,8 +51,8 @@ func serviceHealth(ctx context.Context, conn *cli.Connection) (func(json.RawMess
 // endpointCounts returns the healthColumn of pools or regions. owner returns the name, state and label of the one that a
 // group counts towards.
 func endpointCounts(owner func(api.PoolHealth) (string, api.EndpointState, *api.StateLabel)) healthColumn {
-	return func(ctx context.Context, conn *cli.Connection) (func(json.RawMessage) string, error) {
-		list, _, err := cli.Decode[api.PoolHealthList](cli.ReadResponse(conn.ListPoolHealth(ctx)))
+	return func(ctx context.Context, conn *cmdutil.Connection) (func(json.RawMessage) string, error) {
+		list, _, err := cmdutil.Decode[api.PoolHealthList](cmdutil.ReadResponse(conn.ListPoolHealth(ctx)))
 		sums := map[string]api.PoolHealth{}
 		for _, group := range list.Items {
 			name, state, label := owner(group)

@@ -8,14 +8,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/typed"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/zonecmd"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // getZones prints the list of zones, which meridian zone list shares with get zones.
-func getZones(cmd *cobra.Command, g *cli.GlobalFlags) error {
+func getZones(cmd *cobra.Command, g *cmdutil.GlobalFlags) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
@@ -36,7 +36,7 @@ func printZoneRecords(w io.Writer, body []byte) error {
 }
 
 // getRecords prints a zone's records, up to limit RRsets.
-func getRecords(cmd *cobra.Command, g *cli.GlobalFlags, args []string, params api.ListRRsetsParams, limit int) error {
+func getRecords(cmd *cobra.Command, g *cmdutil.GlobalFlags, args []string, params api.ListRRsetsParams, limit int) error {
 	if len(args) < 1 {
 		return fmt.Errorf("a zone is required: meridian get records ZONE [NAME]")
 	}
@@ -58,7 +58,7 @@ func getRecords(cmd *cobra.Command, g *cli.GlobalFlags, args []string, params ap
 	var all api.RRsetPage
 	all.Items, all.Next, err = fetchPages(limit, params.After, func(pageSize int, after string) ([]api.RRset, string, error) {
 		params.Limit, params.After = pageSize, after
-		page, _, err := cli.Decode[api.RRsetPage](cli.ReadResponse(conn.ListRRsets(cmd.Context(), args[0], &params)))
+		page, _, err := cmdutil.Decode[api.RRsetPage](cmdutil.ReadResponse(conn.ListRRsets(cmd.Context(), args[0], &params)))
 		return page.Items, page.Next, err
 	})
 	if err != nil {
@@ -77,7 +77,7 @@ func getRecords(cmd *cobra.Command, g *cli.GlobalFlags, args []string, params ap
 
 	zonecmd.PrintRecords(out, all.Items)
 	if all.Next != "" {
-		fmt.Fprintf(out, "Next page: --after %s\n", cli.ShellQuote(all.Next))
+		fmt.Fprintf(out, "Next page: --after %s\n", cmdutil.ShellQuote(all.Next))
 	}
 	return nil
 }
@@ -86,11 +86,11 @@ func getRecords(cmd *cobra.Command, g *cli.GlobalFlags, args []string, params ap
 var transferColumns = resourceKind{
 	heading: []string{"NAME", "ZONES", "SECONDARIES", "ALLOW", "KEY", "HEALTH", "CATALOG"},
 	rows: rowPerItem(func(t api.ZoneTransfer) []string {
-		list := func(items []string) string { return cli.OrDash(strings.Join(items, ",")) }
+		list := func(items []string) string { return cmdutil.OrDash(strings.Join(items, ",")) }
 		health := "ignored"
 		if t.FollowHealth {
 			health = "followed"
 		}
-		return []string{t.Name, list(t.Zones), list(t.Secondaries), list(t.Allow), cli.OrDash(t.Key), health, cli.OrDash(t.Catalog)}
+		return []string{t.Name, list(t.Zones), list(t.Secondaries), list(t.Allow), cmdutil.OrDash(t.Key), health, cmdutil.OrDash(t.Catalog)}
 	}),
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
 // An action is a wish that the common verbs do not cover. It has either read or advice.
@@ -134,7 +134,7 @@ func guessAtName(cmd *cobra.Command, s subject, words, rest []string) *guess {
 	switch {
 	case !cmd.HasSubCommands() || !placeholder.MatchString(s.show):
 		return nil
-	case cli.LooksLikeHost(name): // it cannot be meant as a subcommand
+	case cmdutil.LooksLikeHost(name): // it cannot be meant as a subcommand
 		return &guess{args: append(withName(s.show, name), rest...)}
 	}
 	return &guess{advice: adviceFor(words, s.show+"\n"+strings.Join(path, " ")+" --help", name)}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
 // The help lists commands in the order in which they were added. Cobra has only this global setting for that, so it is
@@ -30,10 +30,10 @@ From three empty machines to a name that fails over (each command's --help says 
 
 Then add the records that service create prints at your DNS provider.
 
-Every node serves the manual at /docs, such as ` + cli.DefaultAddr + `/docs. It is also at
+Every node serves the manual at /docs, such as ` + cmdutil.DefaultAddr + `/docs. It is also at
 https://github.com/meridian-gtm/meridian/tree/main/docs.`
 
-var rootGroups = []cli.HelpGroup{
+var rootGroups = []cmdutil.HelpGroup{
 	{Title: "Start", Names: "demo init join service server notify"},
 	{Title: "See what is happening", Names: "status get describe explain dig probe incidents availability"},
 	{Title: "Move traffic", Names: "drain undrain share force lift resume failover drill capacity residual"},
@@ -62,7 +62,7 @@ More:
   meridian COMMAND --help   Show a command's flags and examples
   meridian help scripting   Addresses, tokens, output and exit codes
 
-Every node serves the manual at /docs, such as ` + cli.DefaultAddr + `/docs.
+Every node serves the manual at /docs, such as ` + cmdutil.DefaultAddr + `/docs.
 `
 
 // shortenHelp makes the root's help list only the first commands, unless help is given --all. The others are not hidden,

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -69,9 +69,9 @@ func loadedNode(t *testing.T) *webtest.Node {
 }
 
 func setLivenessTimeout(t *testing.T, timeout time.Duration) {
-	usual := cli.LivenessTimeout
-	cli.LivenessTimeout = timeout
-	t.Cleanup(func() { cli.LivenessTimeout = usual })
+	usual := cmdutil.LivenessTimeout
+	cmdutil.LivenessTimeout = timeout
+	t.Cleanup(func() { cmdutil.LivenessTimeout = usual })
 }
 
 // serveFunc returns the URL of a server with the given handler.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -22,7 +22,7 @@ func TestControlCharactersFromUsersAreEscaped(t *testing.T) {
 	req, _ := http.NewRequest(http.MethodPost, addr+"/api/v1/changes", strings.NewReader(body))
 	req.Header = http.Header{"Authorization": {"Bearer " + webtest.Token}, "Content-Type": {"application/json"}}
 
-	if _, err := cli.ReadResponse(http.DefaultClient.Do(req)); err != nil {
+	if _, err := cmdutil.ReadResponse(http.DefaultClient.Do(req)); err != nil {
 		t.Fatal(err)
 	}
 

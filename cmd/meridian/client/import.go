@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/migrate"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -64,7 +64,7 @@ func (o *importOptions) gdnsdCommand() *cobra.Command {
 types and the simplefo, multifo, weighted, metafo, geoip and static plugins. DYNA and DYNC
 records in the "zones" directory become services.`,
 		Example: "  meridian import gdnsd /etc/gdnsd -o meridian.yaml --zones zones",
-		Args:    cli.ExactlyOneArg("FILE", `the path of gdnsd's configuration directory, or of the file named "config" in that directory`),
+		Args:    cmdutil.ExactlyOneArg("FILE", `the path of gdnsd's configuration directory, or of the file named "config" in that directory`),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r, err := migrate.Gdnsd(args[0])
 			return o.writeResult(cmd, r, err)
@@ -83,11 +83,11 @@ and AAAA records become one service if they use the same routing.`,
 		Example: `  aws route53 list-resource-record-sets --hosted-zone-id Z1 --output json > records.json
   aws route53 list-health-checks --output json > checks.json
   meridian import route53 records.json --health-checks checks.json -o meridian.yaml --zones zones`,
-		Args: cli.ExactlyOneArg("FILE", "the output of aws route53 list-resource-record-sets, or - for standard input"),
+		Args: cmdutil.ExactlyOneArg("FILE", "the output of aws route53 list-resource-record-sets, or - for standard input"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f := migrate.Route53Files{RecordsName: args[0], ChecksName: checks, CIDRName: blocks}
 			var err error
-			if f.Records, err = cli.ReadFile(cmd, args[0]); err != nil {
+			if f.Records, err = cmdutil.ReadFile(cmd, args[0]); err != nil {
 				return err
 			}
 
@@ -134,7 +134,7 @@ Cloudflare and use meridian zone import.`,
 
 			var files []migrate.File
 			for _, name := range args {
-				text, err := cli.ReadFile(cmd, name)
+				text, err := cmdutil.ReadFile(cmd, name)
 				if err != nil {
 					return err
 				}
@@ -160,7 +160,7 @@ func (o *importOptions) singleZoneCommand(c *cobra.Command, translate func(text 
 			name = n
 		}
 
-		text, err := cli.ReadFile(cmd, args[0])
+		text, err := cmdutil.ReadFile(cmd, args[0])
 		if err != nil {
 			return err
 		}
@@ -179,7 +179,7 @@ func (o *importOptions) octodnsCommand() *cobra.Command {
 		Short:   "Convert an octoDNS zone with dynamic records",
 		Long:    "Translate an octoDNS zone, such as example.com.yaml. Dynamic records become services.\nAll other records go into the zone file.",
 		Example: "  meridian import octodns example.com.yaml -o meridian.yaml --zones zones",
-		Args:    cli.ExactlyOneArg("FILE", "an octoDNS zone file in YAML, or - for standard input"),
+		Args:    cmdutil.ExactlyOneArg("FILE", "an octoDNS zone file in YAML, or - for standard input"),
 	}, migrate.Octodns)
 }
 
@@ -194,11 +194,11 @@ Supported Lua: ifportup, ifurlup, pickrandom, pickwrandom, pickhashed, pickwhash
 pickclosest, and if statements that test country, continent, asnum or netmask.`,
 		Example: `  pdnsutil list-zone example.com > example.com.zone
   meridian import pdns-lua example.com.zone -o meridian.yaml --zones zones`,
-		Args: cli.ExactlyOneArg("FILE", "a zone file, or - for standard input"),
+		Args: cmdutil.ExactlyOneArg("FILE", "a zone file, or - for standard input"),
 	}, migrate.PowerDNS)
 }
 
-// writeResult writes an importer's document and zones, and prints its notes. It returns cli.ErrFound if some input was
+// writeResult writes an importer's document and zones, and prints its notes. It returns cmdutil.ErrFound if some input was
 // not translated.
 func (o *importOptions) writeResult(cmd *cobra.Command, r *migrate.Result, err error) error {
 	if err != nil {
@@ -228,13 +228,13 @@ func (o *importOptions) writeResult(cmd *cobra.Command, r *migrate.Result, err e
 	}
 
 	if o.output == "" {
-		_, err = cli.UnescapedWriter(cmd.OutOrStdout()).Write(text)
+		_, err = cmdutil.UnescapedWriter(cmd.OutOrStdout()).Write(text)
 	} else if err = os.WriteFile(o.output, text, 0o644); err == nil {
-		fmt.Fprintf(errs, "Wrote %s: %s, %s, %s.\n", o.output, cli.CountText(len(r.Config.Services), "service"), cli.CountText(len(r.Config.Pools), "pool"), cli.CountText(len(r.Config.Monitors), "monitor"))
+		fmt.Fprintf(errs, "Wrote %s: %s, %s, %s.\n", o.output, cmdutil.CountText(len(r.Config.Services), "service"), cmdutil.CountText(len(r.Config.Pools), "pool"), cmdutil.CountText(len(r.Config.Monitors), "monitor"))
 	}
 
 	if err == nil && r.LeftOut() {
-		err = cli.ErrFound
+		err = cmdutil.ErrFound
 	}
 	return err
 }
@@ -243,7 +243,7 @@ func (o *importOptions) writeResult(cmd *cobra.Command, r *migrate.Result, err e
 func (o *importOptions) writeZone(cmd *cobra.Command, z *dnszone.Zone) error {
 	errs := cmd.ErrOrStderr()
 	if o.zones == "" {
-		fmt.Fprintf(errs, "Skipped zone %s (%s). Pass --zones DIR to write it.\n", z.Name, cli.CountText(z.Records, "record"))
+		fmt.Fprintf(errs, "Skipped zone %s (%s). Pass --zones DIR to write it.\n", z.Name, cmdutil.CountText(z.Records, "record"))
 		return nil
 	}
 
@@ -257,6 +257,6 @@ func (o *importOptions) writeZone(cmd *cobra.Command, z *dnszone.Zone) error {
 		return err
 	}
 
-	fmt.Fprintf(errs, "Wrote %s: %s.\n", file, cli.CountText(z.Records, "record"))
+	fmt.Fprintf(errs, "Wrote %s: %s.\n", file, cmdutil.CountText(z.Records, "record"))
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -27,7 +27,7 @@ var (
 // namesInSentence is how many names an event of the timeline gives in full.
 const namesInSentence = 4
 
-func incidentsCommand(g *cli.GlobalFlags) *cobra.Command {
+func incidentsCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var params api.ListIncidentsParams
 	var since, until string
 	c := &cobra.Command{
@@ -42,7 +42,7 @@ With an ID, print its timeline, who moved where, and the servers that failed. Wi
   meridian incidents www.example.com --since 2d --country BR
   meridian incidents i20260102-030405`,
 		Args:              cobra.MatchAll(cobra.MaximumNArgs(1), noVerb),
-		ValidArgsFunction: cli.CompleteArgs(g, kindNames("services")),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, kindNames("services")),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			switch name := strings.Join(args, ""); {
 			case incidentID.MatchString(name):
@@ -60,10 +60,10 @@ With an ID, print its timeline, who moved where, and the servers that failed. Wi
 				return err
 			}
 
-			list := func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			list := func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.ListIncidents(ctx, &params)
 			}
-			return cli.CallAndPrint(cmd, g, list, printIncidents)
+			return cmdutil.CallAndPrint(cmd, g, list, printIncidents)
 		},
 	}
 
@@ -75,15 +75,15 @@ With an ID, print its timeline, who moved where, and the servers that failed. Wi
 }
 
 // showIncident prints the incident that has an ID.
-func showIncident(cmd *cobra.Command, g *cli.GlobalFlags, id string) error {
+func showIncident(cmd *cobra.Command, g *cmdutil.GlobalFlags, id string) error {
 	if slices.ContainsFunc([]string{"since", "until", "country", "limit"}, cmd.Flags().Changed) {
 		return fmt.Errorf("--since, --until, --country and --limit filter the list; leave them out to read %s", id)
 	}
 
-	get := func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+	get := func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 		return conn.GetIncident(ctx, id)
 	}
-	return cli.CallAndPrint(cmd, g, get, printIncident)
+	return cmdutil.CallAndPrint(cmd, g, get, printIncident)
 }
 
 func printIncidents(out io.Writer, list api.IncidentList) {
@@ -93,20 +93,20 @@ func printIncidents(out io.Writer, list api.IncidentList) {
 		if v.Unrepaired != "" {
 			what += ". " + v.Unrepaired
 		}
-		rows = append(rows, []string{v.Id, cli.FormatTime(v.Began), lastedText(v), what})
+		rows = append(rows, []string{v.Id, cmdutil.FormatTime(v.Began), lastedText(v), what})
 	}
 
 	if len(rows) == 0 {
 		fmt.Fprintln(out, "No matching incidents are on record. For drains, drills and edits, see: meridian audit")
 	} else {
-		cli.PrintTable(out, []string{"ID", "BEGAN", "LASTED", "WHAT HAPPENED"}, rows)
+		cmdutil.PrintTable(out, []string{"ID", "BEGAN", "LASTED", "WHAT HAPPENED"}, rows)
 	}
 
 	if list.More {
 		fmt.Fprintln(out, "There are older ones; use --until or --limit.")
 	}
 	if !list.BeginsAt.IsZero() {
-		fmt.Fprintf(out, "The history is complete only from %s. Older incidents may be missing.\n", cli.FormatTime(list.BeginsAt))
+		fmt.Fprintf(out, "The history is complete only from %s. Older incidents may be missing.\n", cmdutil.FormatTime(list.BeginsAt))
 	}
 	printMissingRecords(out, list.Missing)
 }
@@ -142,7 +142,7 @@ func printTimeline(out io.Writer, v api.Incident) {
 			date = day
 			fmt.Fprintf(out, "\nTimeline of %s, in UTC:\n", date)
 		}
-		fmt.Fprintf(out, "  %s  %s\n", e.At.UTC().Format(time.TimeOnly), cli.Escape(e.Text))
+		fmt.Fprintf(out, "  %s  %s\n", e.At.UTC().Format(time.TimeOnly), cmdutil.Escape(e.Text))
 	}
 }
 
@@ -150,13 +150,13 @@ func printTimeline(out io.Writer, v api.Incident) {
 func printIncidentMoves(out io.Writer, moves []api.IncidentMove) {
 	var rows [][]string
 	for _, m := range moves {
-		countries := cmp.Or(cli.ShortListOf(m.Countries, len(m.Countries)), "any country")
-		rows = append(rows, []string{m.From, m.To, cli.OrDash(cli.ShortListOf(m.Services, m.ServiceCount)), countries})
+		countries := cmp.Or(cmdutil.ShortListOf(m.Countries, len(m.Countries)), "any country")
+		rows = append(rows, []string{m.From, m.To, cmdutil.OrDash(cmdutil.ShortListOf(m.Services, m.ServiceCount)), countries})
 	}
 
 	if len(rows) > 0 {
 		fmt.Fprintln(out)
-		cli.PrintTable(out, []string{"MOVED FROM", "TO", "CLIENTS OF", "IN"}, rows)
+		cmdutil.PrintTable(out, []string{"MOVED FROM", "TO", "CLIENTS OF", "IN"}, rows)
 	}
 }
 
@@ -176,22 +176,22 @@ func printFailedServers(out io.Writer, v api.Incident) {
 
 	var rows [][]string
 	for _, s := range servers[:min(len(servers), 20)] {
-		row := []string{cmp.Or(s.Name, s.Address, policy.EndpointPath(s.Endpoint)), cli.OrDash(s.Region), cli.OrDash(s.Error)}
+		row := []string{cmp.Or(s.Name, s.Address, policy.EndpointPath(s.Endpoint)), cmdutil.OrDash(s.Region), cmdutil.OrDash(s.Error)}
 		rows = append(rows, row[:len(header)])
 	}
 
 	fmt.Fprintln(out)
-	cli.PrintTable(out, header, rows)
+	cmdutil.PrintTable(out, header, rows)
 	if total > len(rows) {
 		fmt.Fprintf(out, "and %d more\n", total-len(rows))
 	}
 }
 
 func printIncident(out io.Writer, v api.Incident) {
-	fmt.Fprintf(out, "%s (%s, %s)\n", cli.Escape(cmp.Or(v.Headline, v.Title)), v.Id, lastedText(v))
+	fmt.Fprintf(out, "%s (%s, %s)\n", cmdutil.Escape(cmp.Or(v.Headline, v.Title)), v.Id, lastedText(v))
 
 	for _, sentence := range v.Notes {
-		fmt.Fprintln(out, cli.Escape(sentence))
+		fmt.Fprintln(out, cmdutil.Escape(sentence))
 	}
 
 	printTimeline(out, v)
@@ -200,7 +200,7 @@ func printIncident(out io.Writer, v api.Incident) {
 
 	fmt.Fprintln(out)
 	if v.ServiceCount > namesInSentence {
-		fmt.Fprintf(out, "Services: %s\n", cli.ShortListOf(v.Services, v.ServiceCount))
+		fmt.Fprintf(out, "Services: %s\n", cmdutil.ShortListOf(v.Services, v.ServiceCount))
 	}
 	for _, r := range v.Reports {
 		fmt.Fprintf(out, "Timings: %s. For details, run: meridian failover report %s\n", timingsText(r.Outage), r.Id)
@@ -215,7 +215,7 @@ func timingsText(o *api.ReportOutage) string {
 	if o != nil {
 		for _, part := range [][2]string{{"detection", o.Detection}, {"publication", o.Publication}, {"caches", o.Caches}} {
 			if part[1] != "" {
-				parts = append(parts, part[0]+" "+cli.RoundDuration(part[1]))
+				parts = append(parts, part[0]+" "+cmdutil.RoundDuration(part[1]))
 			}
 		}
 	}

@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func undrainCommand(g *cli.GlobalFlags) *cobra.Command {
+func undrainCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return liftControlsCommand(g, &cobra.Command{
 		Use:   "undrain TARGET|ID",
 		Short: "Return a drained target to service",
@@ -40,13 +40,13 @@ With --over, clients return gradually and the drain ends with the last step.
 With --break-glass, a node that is behind suspends the drain until it catches up, for at
 most 24h.`,
 		Example:           "  meridian undrain us-east\n  meridian undrain c17 --wait --timeout 2m\n  meridian undrain region/us-east --over 10m",
-		Args:              cli.ExactlyOneArg("TARGET or ID", "see meridian get drains"),
-		ValidArgsFunction: cli.CompleteArgs(g, controlNames("drain")),
+		Args:              cmdutil.ExactlyOneArg("TARGET or ID", "see meridian get drains"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, controlNames("drain")),
 	}, "drain", "drained")
 }
 
 // liftCommand returns meridian lift, which ends a drain, a share or a forced state.
-func liftCommand(g *cli.GlobalFlags) *cobra.Command {
+func liftCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return liftControlsCommand(g, &cobra.Command{
 		Use:   "lift TARGET|ID",
 		Short: "End a share or a forced state",
@@ -56,19 +56,19 @@ its shares, its forced states and its drains too. To end only drains, use meridi
 Whatever covers the same servers through another target still applies. With a target, the
 command asks on a terminal as meridian undrain does.`,
 		Example:           "  meridian lift c17\n  meridian lift service/www.example.com\n  meridian lift pool/web --over 10m",
-		Args:              cli.ExactlyOneArg("TARGET or ID", "see meridian get drains"),
-		ValidArgsFunction: cli.CompleteArgs(g, controlNames("")),
+		Args:              cmdutil.ExactlyOneArg("TARGET or ID", "see meridian get drains"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, controlNames("")),
 	}, "", "under a share, a forced state or a drain")
 }
 
 // liftControlsCommand makes c a command that lifts controls by ID or target. A target matches controls with the given
 // action, or all controls if action is "". word completes the error "TARGET is not ...".
-func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word string) *cobra.Command {
-	var breakGlass cli.BreakGlassFlags
+func liftControlsCommand(g *cmdutil.GlobalFlags, c *cobra.Command, action, word string) *cobra.Command {
+	var breakGlass cmdutil.BreakGlassFlags
 	var over string
 	var yes bool
 	var wait liftWait
-	dryRun := cli.AddDryRunFlag(c)
+	dryRun := cmdutil.AddDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		params, err := gradualLiftParams(over)
 		if err != nil {
@@ -86,7 +86,7 @@ func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word stri
 			return err
 		}
 
-		list, _, err := cli.Decode[api.ControlList](cli.ReadResponse(conn.ListControls(cmd.Context())))
+		list, _, err := cmdutil.Decode[api.ControlList](cmdutil.ReadResponse(conn.ListControls(cmd.Context())))
 		if err != nil {
 			return err
 		}
@@ -112,7 +112,7 @@ func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word stri
 			if drains := otherDrains(cmd, conn, target, list.Items); drains != nil {
 				return fmt.Errorf("nothing was changed, because %s is not drained by its address, but %s", args[0], strings.Join(drains, "\nand "))
 			}
-			if cluster, err := cli.FetchCluster(cmd.Context(), conn); err == nil && cluster.Leader == "" {
+			if cluster, err := cmdutil.FetchCluster(cmd.Context(), conn); err == nil && cluster.Leader == "" {
 				return fmt.Errorf("%s is not %s on node %s, but that node has no leader and may have missed changes; try again when meridian status shows one", args[0], word, cluster.Node)
 			}
 			if ended := findEndedDrains(cmd, conn, args[0]); ended != nil {
@@ -158,22 +158,22 @@ func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word stri
 
 	c.Flags().StringVar(&over, "over", "", "how long the clients take to return, in even steps, such as 10m (default: all at once)")
 	wait.addFlags(c)
-	cli.AddYesFlag(c, &yes)
+	cmdutil.AddYesFlag(c, &yes)
 	breakGlass.AddFlags(c)
-	cli.AddReasonFlag(c, g)
-	cli.AddOverrideFlag(c, g)
+	cmdutil.AddReasonFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 	return c
 }
 
 // otherDrains describes the drains that cover the server of an address target through other targets.
-func otherDrains(cmd *cobra.Command, conn *cli.Connection, target string, controls []api.Control) (list []string) {
+func otherDrains(cmd *cobra.Command, conn *cmdutil.Connection, target string, controls []api.Control) (list []string) {
 	address, ok := strings.CutPrefix(target, "address/")
 	if !ok {
 		return nil
 	}
 
 	// A failure here must not keep anybody from lifting a drain.
-	servers, _, _ := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(cmd.Context(), &api.ListServersParams{Address: address})))
+	servers, _, _ := cmdutil.Decode[api.ServerList](cmdutil.ReadResponse(conn.ListServers(cmd.Context(), &api.ListServersParams{Address: address})))
 	for _, v := range controls {
 		covers := func(s api.ServerSummary) bool { return slices.Contains(s.Controls, v.Id) }
 		if v.Action != "drain" || v.Target == target || !slices.ContainsFunc(servers.Items, covers) {
@@ -228,7 +228,7 @@ func preferCurrentNames(found []api.Control, target string) []api.Control {
 // controlTarget returns the target that text names, in full or by its name alone, among the controls that have an
 // action, or among all if action is "". It returns "" for a control's ID.
 func controlTarget(text, action string, controls []api.Control) (string, error) {
-	text = cli.AddressTarget(text)
+	text = cmdutil.AddressTarget(text)
 	if _, err := policy.ParseTarget(text); err == nil {
 		return text, nil
 	}
@@ -244,10 +244,10 @@ func controlTarget(text, action string, controls []api.Control) (string, error) 
 		}
 	}
 
-	if target, err := cli.OnlyNamed(text, sortedDistinct(targets)); target != "" || err != nil {
+	if target, err := cmdutil.OnlyNamed(text, sortedDistinct(targets)); target != "" || err != nil {
 		return target, err
 	}
-	return cli.OnlyNamed(text, sortedDistinct(former))
+	return cmdutil.OnlyNamed(text, sortedDistinct(former))
 }
 
 // durationUntil formats the time until at as a flag value, in whole seconds and at least 1s.
@@ -265,7 +265,9 @@ func gradualLiftParams(over string) (*api.DeleteControlParams, error) {
 }
 
 // targetList names the targets of a control.
-func targetList(v api.Control) string { return cli.ShortList(append([]string{v.Target}, v.Also...)) }
+func targetList(v api.Control) string {
+	return cmdutil.ShortList(append([]string{v.Target}, v.Also...))
+}
 
 // targetText returns a control's targets, with the server and its pool in place of a single endpoint's ID.
 func targetText(v api.Control) string {
@@ -279,7 +281,7 @@ func targetText(v api.Control) string {
 }
 
 // liftControls deletes the given controls, and prints the commands that would create them again.
-func liftControls(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, found []api.Control, params *api.DeleteControlParams, dryRun *cli.DryRunner) error {
+func liftControls(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, found []api.Control, params *api.DeleteControlParams, dryRun *cmdutil.DryRunner) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	var bodies []json.RawMessage
 	for i, v := range found {
@@ -291,7 +293,7 @@ func liftControls(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 			continue
 		}
 
-		result, r, err := cli.Decode[api.WriteResult](cli.ReadResponse(call()))
+		result, r, err := cmdutil.Decode[api.WriteResult](cmdutil.ReadResponse(call()))
 		if err != nil {
 			return fmt.Errorf("cannot end %s on %s: %w", v.Id, v.Target, err)
 		}
@@ -360,12 +362,12 @@ func printRecreation(w io.Writer, v api.Control) {
 
 	// Without its flags, the same command would drain the target on every node.
 	if v.Local {
-		cli.PrintNoUndo(w, "to drain the target on this node again, repeat the drain with --break-glass")
+		cmdutil.PrintNoUndo(w, "to drain the target on this node again, repeat the drain with --break-glass")
 		return
 	}
 
 	for _, v.Target = range append([]string{v.Target}, v.Also...) {
-		cli.PrintUndo(w, recreateArgs(v)...)
+		cmdutil.PrintUndo(w, recreateArgs(v)...)
 	}
 }
 

@@ -8,14 +8,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // confirmLift warns if a control is the drain of a real failover, or if a target matches one that the caller may not mean to
 // lift. If that is a drain, it asks first, but only if both input and output are terminals, because a script may have
 // inherited one of them.
-func confirmLift(cmd *cobra.Command, conn *cli.Connection, found []api.Control, byTarget, yes bool) error {
+func confirmLift(cmd *cobra.Command, conn *cmdutil.Connection, found []api.Control, byTarget, yes bool) error {
 	var warnings []string
 	asks := false
 	if byTarget {
@@ -31,11 +31,11 @@ func confirmLift(cmd *cobra.Command, conn *cli.Connection, found []api.Control, 
 		}
 	}
 
-	if asks && !yes && cli.IsTerminal(cmd.InOrStdin()) && cli.IsTerminal(cmd.OutOrStdout()) {
+	if asks && !yes && cmdutil.IsTerminal(cmd.InOrStdin()) && cmdutil.IsTerminal(cmd.OutOrStdout()) {
 		if len(found) > 1 {
 			warnings = append(warnings, "To end only one, give its ID instead; see meridian get drains.")
 		}
-		return cli.Confirm(cmd, false, strings.Join(warnings, "\n"))
+		return cmdutil.Confirm(cmd, false, strings.Join(warnings, "\n"))
 	}
 
 	for _, text := range warnings {
@@ -46,8 +46,8 @@ func confirmLift(cmd *cobra.Command, conn *cli.Connection, found []api.Control, 
 
 // unintendedLifts returns a warning for each control that is somebody else's or has yet to start, and reports whether one of
 // those is a drain.
-func unintendedLifts(cmd *cobra.Command, conn *cli.Connection, found []api.Control) (warnings []string, drains bool) {
-	caller, _, err := cli.Decode[api.Session](cli.ReadResponse(conn.GetSession(cmd.Context())))
+func unintendedLifts(cmd *cobra.Command, conn *cmdutil.Connection, found []api.Control) (warnings []string, drains bool) {
+	caller, _, err := cmdutil.Decode[api.Session](cmdutil.ReadResponse(conn.GetSession(cmd.Context())))
 	isKnown := err == nil // a failure must not keep anybody from lifting a drain
 	anyActive := slices.ContainsFunc(found, isActive)
 

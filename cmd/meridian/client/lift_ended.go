@@ -8,14 +8,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // findEndedDrains returns the drains with the ID or target in text that ended by themselves when their endpoints were
 // deleted.
-func findEndedDrains(cmd *cobra.Command, conn *cli.Connection, text string) (found []api.EndedDrain) {
-	list, _, err := cli.Decode[api.EndedDrainList](cli.ReadResponse(conn.ListEndedDrains(cmd.Context())))
+func findEndedDrains(cmd *cobra.Command, conn *cmdutil.Connection, text string) (found []api.EndedDrain) {
+	list, _, err := cmdutil.Decode[api.EndedDrainList](cmdutil.ReadResponse(conn.ListEndedDrains(cmd.Context())))
 	if err != nil { // the caller reports that there is no such drain
 		return nil
 	}
@@ -31,7 +31,7 @@ func findEndedDrains(cmd *cobra.Command, conn *cli.Connection, text string) (fou
 
 // liftEnded lifts those of some ended drains that would return with their machines. If there are none, it says that there
 // is nothing to do.
-func liftEnded(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, ended []api.EndedDrain, dryRun *cli.DryRunner) error {
+func liftEnded(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, ended []api.EndedDrain, dryRun *cmdutil.DryRunner) error {
 	text := fmt.Sprintf("The drain of %s has already ended, after its last server was deleted.\n", ended[0].Target)
 	waiting := slices.DeleteFunc(slices.Clone(ended), func(d api.EndedDrain) bool { return !d.AwaitsMachine })
 	if len(waiting) > 0 {
@@ -47,7 +47,7 @@ func liftEnded(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, end
 			continue
 		}
 
-		r, err := cli.ReadResponse(call())
+		r, err := cmdutil.ReadResponse(call())
 		if err != nil {
 			return fmt.Errorf("cannot end %s on %s: %w", d.Id, d.Target, err)
 		}

@@ -16,7 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -49,7 +49,7 @@ func (w *liftWait) parse(breakGlass bool) error {
 }
 
 // await returns once the target of the lifted controls is up and eligible on every reachable node.
-func (w *liftWait) await(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, lifted []api.Control) error {
+func (w *liftWait) await(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, lifted []api.Control) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	if w.limit > 0 {
@@ -59,7 +59,7 @@ func (w *liftWait) await(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Conne
 	}
 
 	r := &readiness{conn: conn, target: lifted[0].Target, lifted: lifted}
-	cli.AnnounceWait(cmd, r.target+" to be up and eligible on every reachable node", time.Duration(w.limit))
+	cmdutil.AnnounceWait(cmd, r.target+" to be up and eligible on every reachable node", time.Duration(w.limit))
 
 	out := g.ProgressOutput(cmd)
 	last, named := "no node has answered", skipList{}
@@ -74,7 +74,7 @@ func (w *liftWait) await(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Conne
 			fmt.Fprintln(out, r.summary())
 			return nil
 		case ctx.Err() != nil:
-		case err != nil && !cli.IsTransient(err):
+		case err != nil && !cmdutil.IsTransient(err):
 			return fmt.Errorf("stopped waiting for %s: %w", r.target, err)
 		case err != nil:
 			last = err.Error()
@@ -97,7 +97,7 @@ func (w *liftWait) await(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Conne
 
 // readiness finds out whether a target can serve.
 type readiness struct {
-	conn   *cli.Connection
+	conn   *cmdutil.Connection
 	target string
 	lifted []api.Control
 
@@ -148,7 +148,7 @@ func (r *readiness) readCoverage(ctx context.Context) (changed bool, err error) 
 
 	covered := map[string]string{}
 	for _, v := range r.lifted {
-		own, _ := cli.CoverageOfControl(&config, v) // a node has accepted the target
+		own, _ := cmdutil.CoverageOfControl(&config, v) // a node has accepted the target
 		maps.Copy(covered, own.Servers)
 	}
 
@@ -164,7 +164,7 @@ func (r *readiness) readCoverage(ctx context.Context) (changed bool, err error) 
 // successors returns the endpoints of a later configuration that stand for the covered ones, with their servers.
 func (r *readiness) successors(config *policy.Config) map[string]string {
 	all := func(*policy.Region, *policy.Pool, *policy.Endpoint) bool { return true }
-	was, is := cli.CoverageWhere(&r.config, "", all).Servers, cli.CoverageWhere(config, "", all).Servers
+	was, is := cmdutil.CoverageWhere(&r.config, "", all).Servers, cmdutil.CoverageWhere(config, "", all).Servers
 
 	gone := map[string]bool{}
 	for name, server := range r.covered {
@@ -178,7 +178,7 @@ func (r *readiness) successors(config *policy.Config) map[string]string {
 }
 
 func (r *readiness) endpointsOf(target string) map[string]string {
-	covered, _ := cli.CoverageOf(&r.config, target) // a node has accepted the target
+	covered, _ := cmdutil.CoverageOf(&r.config, target) // a node has accepted the target
 	return covered.Servers
 }
 
@@ -203,7 +203,7 @@ func (r *readiness) overlaps(target string) bool {
 // remainingControl looks for the controls that the health of endpoints does not show: one that is being lifted
 // gradually, and those on a service.
 func (r *readiness) remainingControl(ctx context.Context) (string, error) {
-	list, _, err := cli.Decode[api.ControlList](cli.ReadResponse(r.conn.ListControls(ctx)))
+	list, _, err := cmdutil.Decode[api.ControlList](cmdutil.ReadResponse(r.conn.ListControls(ctx)))
 	r.controls = list.Items
 	for _, c := range list.Items {
 		removes := c.Action == string(policy.Drain) || c.Action == string(policy.ForceDown)
@@ -220,7 +220,7 @@ func (r *readiness) remainingControl(ctx context.Context) (string, error) {
 
 // unfitEndpoint looks for endpoints that the responding node would not serve.
 func (r *readiness) unfitEndpoint(ctx context.Context) (string, error) {
-	list, resp, err := cli.Decode[api.HealthList](cli.ReadResponse(r.conn.ListHealth(ctx, &api.ListHealthParams{State: "degraded,down,drained,unknown"})))
+	list, resp, err := cmdutil.Decode[api.HealthList](cmdutil.ReadResponse(r.conn.ListHealth(ctx, &api.ListHealthParams{State: "degraded,down,drained,unknown"})))
 	if err != nil {
 		return "", err
 	}
@@ -257,7 +257,7 @@ func (r *readiness) unfitEndpoint(ctx context.Context) (string, error) {
 
 	switch {
 	case len(problems) > 0:
-		return cli.ShortList(sortedDistinct(problems)) + cmp.Or(r.liftAdvice(holding), resumeAdvice(held)), nil
+		return cmdutil.ShortList(sortedDistinct(problems)) + cmp.Or(r.liftAdvice(holding), resumeAdvice(held)), nil
 	case len(r.skipped) > 0 && len(r.skipped) == len(r.covered):
 		return "no server of " + r.target + " returns; " + needsAction + " somebody repairs one and undrains it", nil
 	}
@@ -296,7 +296,7 @@ func (r *readiness) liftAdvice(ids []string) string {
 
 	text := fmt.Sprintf("; %s somebody %s %s, by %s, for %q", needsAction, verb, c.Id, cmp.Or(c.ActorName, c.Actor), c.Reason)
 	if !c.ExpiresAt.IsZero() {
-		text += ", or it expires at " + cli.FormatTime(c.ExpiresAt)
+		text += ", or it expires at " + cmdutil.FormatTime(c.ExpiresAt)
 	}
 	return text
 }
@@ -332,7 +332,7 @@ func whyUnfit(h api.EndpointHealth) string {
 // laggingNode looks for a reachable node whose answers may differ from those of the responding one. An edge
 // that is only behind is noted, but not waited for.
 func (r *readiness) laggingNode(ctx context.Context) (string, error) {
-	cluster, err := cli.FetchCluster(ctx, r.conn)
+	cluster, err := cmdutil.FetchCluster(ctx, r.conn)
 	if err != nil {
 		return "", err
 	}
@@ -389,7 +389,7 @@ func removalAdvice(name string, e *policy.Endpoint) string {
 	default:
 		return fmt.Sprintf("%s is not back in service. To go on without it: meridian delete endpoint/%[1]s", name)
 	}
-	return fmt.Sprintf("Server %s is not back in service. To go on without it, in every service: meridian server remove %s", host, cli.ShellQuote(host))
+	return fmt.Sprintf("Server %s is not back in service. To go on without it, in every service: meridian server remove %s", host, cmdutil.ShellQuote(host))
 }
 
 // summary describes a target that is ready, and what is not known about it.
@@ -399,17 +399,17 @@ func (r *readiness) summary() string {
 	case len(r.covered) == 0:
 		return r.target + " covers no server."
 	case len(r.unmonitored) > 0:
-		text = r.target + " is eligible on every reachable node. Not monitored: " + cli.ShortList(sortedDistinct(r.unmonitored)) + "."
+		text = r.target + " is eligible on every reachable node. Not monitored: " + cmdutil.ShortList(sortedDistinct(r.unmonitored)) + "."
 	}
 
 	if len(r.skipped) > 0 {
 		text += " That leaves out the servers that are switched off."
 	}
 	if len(r.lateEdges) > 0 {
-		text += " Not yet confirmed by " + cli.EdgeList(r.lateEdges) + "."
+		text += " Not yet confirmed by " + cmdutil.EdgeList(r.lateEdges) + "."
 	}
 	if len(r.unreachable) > 0 {
-		text += " Not reached: " + cli.ShortList(r.unreachable) + "."
+		text += " Not reached: " + cmdutil.ShortList(r.unreachable) + "."
 	}
 	return text
 }

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
 func TestMain(m *testing.M) {
-	cli.HeaderTimeout = 2 * time.Minute // a preview can take over ten seconds under the race detector
+	cmdutil.HeaderTimeout = 2 * time.Minute // a preview can take over ten seconds under the race detector
 
 	// Keep the tests away from the user's contexts and cache. A test that reads the files saved for undo needs a cache of
 	// its own, and so cannot run in parallel.

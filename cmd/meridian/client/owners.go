@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
 // ownerIn returns the owner of an object or endpoint that is given as JSON, or "" if it has none.
@@ -31,7 +31,7 @@ func addOwnerColumn(heading []string, rows [][]string, owners []string) []string
 		return heading
 	}
 	for i := range rows {
-		rows[i] = append(rows[i], cli.OrDash(owners[i]))
+		rows[i] = append(rows[i], cmdutil.OrDash(owners[i]))
 	}
 	return append(slices.Clip(heading), "MANAGED BY")
 }

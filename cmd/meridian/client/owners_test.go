@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -57,7 +57,7 @@ func TestCommandsRespectOwners(t *testing.T) {
 	for _, line := range []string{"explain app.example.com", "describe service/app.example.com", "get health", "safety"} {
 		w.wantOutput(line, "", true)
 	}
-	conn, err := (&cli.GlobalFlags{Addr: w.addr, Token: webtest.Token, Output: "table"}).Connect()
+	conn, err := (&cmdutil.GlobalFlags{Addr: w.addr, Token: webtest.Token, Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestCommandsRespectOwners(t *testing.T) {
 	for i := range 3 {
 		writers.Go(func() {
 			e := api.Endpoint{Name: fmt.Sprint("e", i), Owner: new("terraform:eu"), Address: fmt.Sprint("192.0.2.", 70+i)}
-			if _, err := cli.ReadResponse(conn.PutPoolEndpoint(t.Context(), "shared", e.Name, &api.PutPoolEndpointParams{IfNoneMatch: "*"}, e)); err != nil {
+			if _, err := cmdutil.ReadResponse(conn.PutPoolEndpoint(t.Context(), "shared", e.Name, &api.PutPoolEndpointParams{IfNoneMatch: "*"}, e)); err != nil {
 				t.Error(err)
 			}
 		})

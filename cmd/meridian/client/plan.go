@@ -3,10 +3,10 @@ package client
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
-func planCommand(g *cli.GlobalFlags) *cobra.Command {
+func planCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	o := &applyOptions{}
 	c := &cobra.Command{
 		Use:   "plan -f FILE",
@@ -29,13 +29,13 @@ if a new or changed health check fails whose server would get clients.`,
 				return err
 			}
 			if len(plan.Changes) > 0 {
-				return cli.ErrFound
+				return cmdutil.ErrFound
 			}
 			return nil
 		},
 	}
 
 	o.addFlags(c)
-	cli.AddOverrideFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 	return c
 }

@@ -9,12 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func probeCommand(g *cli.GlobalFlags) *cobra.Command {
+func probeCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var request api.ProbeRequest
 	c := &cobra.Command{
 		Use:   "probe POOL/ENDPOINT|ADDRESS",
@@ -26,7 +26,7 @@ left. The machine's routes choose it, so it may not be the node's own.
 Exits with 2 if the probe fails.`,
 		Example: `  meridian probe 192.0.2.10
   meridian probe web-us-east/a --vantage ns2`,
-		ValidArgsFunction: cli.CompleteArgs(g, endpointNames),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, endpointNames),
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return fmt.Errorf("probe needs one address or POOL/ENDPOINT; meridian server list shows the servers")
@@ -44,7 +44,7 @@ Exits with 2 if the probe fails.`,
 				return err
 			}
 
-			r, err := cli.ReadResponse(conn.ProbeEndpoint(cmd.Context(), endpoint, request))
+			r, err := cmdutil.ReadResponse(conn.ProbeEndpoint(cmd.Context(), endpoint, request))
 			if err != nil {
 				return err
 			}
@@ -59,7 +59,7 @@ Exits with 2 if the probe fails.`,
 				printProbe(cmd.OutOrStdout(), p)
 			}
 			if err == nil && !p.Evidence.Ok {
-				err = cli.ErrFound
+				err = cmdutil.ErrFound
 			}
 			return err
 		},
@@ -67,7 +67,7 @@ Exits with 2 if the probe fails.`,
 
 	c.Flags().StringVar(&request.Vantage, "vantage", "", "node to probe from (default: the node you are connected to)")
 	c.Flags().StringVar(&request.Monitor, "monitor", "", "monitor to use, if the server has several")
-	_ = c.RegisterFlagCompletionFunc("vantage", completeEach(g, cli.MemberNames)) // fails only for an unknown flag
+	_ = c.RegisterFlagCompletionFunc("vantage", completeEach(g, cmdutil.MemberNames)) // fails only for an unknown flag
 	_ = c.RegisterFlagCompletionFunc("monitor", completeEach(g, kindNames("monitors")))
 	return c
 }
@@ -76,7 +76,7 @@ Exits with 2 if the probe fails.`,
 func printProbe(w io.Writer, p api.ProbeResult) {
 	e := p.Evidence
 	fmt.Fprintf(w, "%s from %s, monitor %s (%s): %s\n", policy.EndpointPath(p.Endpoint), p.Vantage, p.Monitor, p.Kind, probeResultText(e))
-	facts := []string{cli.OrDash(e.Address)}
+	facts := []string{cmdutil.OrDash(e.Address)}
 	for _, fact := range []string{e.TlsVersion, e.Status} {
 		if fact != "" {
 			facts = append(facts, fact)
@@ -107,7 +107,7 @@ func printProbe(w io.Writer, p api.ProbeResult) {
 			long = min(width-from, max(1, int(d*width/took)))
 		}
 
-		fmt.Fprintf(w, "  %-10s %8s  %s%s\n", name, cli.RoundDuration(text), strings.Repeat(" ", from), strings.Repeat("=", max(1, long)))
+		fmt.Fprintf(w, "  %-10s %8s  %s%s\n", name, cmdutil.RoundDuration(text), strings.Repeat(" ", from), strings.Repeat("=", max(1, long)))
 		at += d
 	}
 
@@ -119,5 +119,5 @@ func printProbe(w io.Writer, p api.ProbeResult) {
 	if at > 0 {
 		bar("other", (took - at).String()) // the body, further queries, or the phase that failed
 	}
-	fmt.Fprintf(w, "  %-10s %8s\n", "took", cli.RoundDuration(e.Took))
+	fmt.Fprintf(w, "  %-10s %8s\n", "took", cmdutil.RoundDuration(e.Took))
 }

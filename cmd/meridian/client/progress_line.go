@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
 // needsAction begins the part of a wait's progress that says what somebody must do.
@@ -21,7 +21,7 @@ type progressLine struct {
 // show replaces the state.
 func (p *progressLine) show(text string) {
 	if p.live {
-		fmt.Fprint(cli.UnescapedWriter(p.w), "\r\x1b[K"+cli.Escape(text))
+		fmt.Fprint(cmdutil.UnescapedWriter(p.w), "\r\x1b[K"+cmdutil.Escape(text))
 	} else if text != p.last {
 		fmt.Fprintln(p.w, text)
 	}

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web"
@@ -60,7 +60,7 @@ func TestRekeySurvivesLostResponse(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "contexts")
 	t.Setenv("MERIDIAN_CONFIG", file)
 
-	saved := cli.Contexts{Contexts: map[string]cli.SavedContext{
+	saved := cmdutil.Contexts{Contexts: map[string]cmdutil.SavedContext{
 		"here":      {Addr: addr, Token: webtest.Token},
 		"personal":  {Addr: addr, Token: "another-token"},
 		"elsewhere": {Addr: "https://gtm.example.org", Token: webtest.Token},
@@ -79,7 +79,7 @@ func TestRekeySurvivesLostResponse(t *testing.T) {
 		t.Errorf("no backup: %v\n%s", err, out)
 	}
 
-	saved, _, _ = cli.ReadContexts()
+	saved, _, _ = cmdutil.ReadContexts()
 	for name, want := range map[string]string{"here": result.Token, "personal": "another-token", "elsewhere": webtest.Token} {
 		if got := saved.Contexts[name].Token; got != want {
 			t.Errorf("token of context %s = %q, want %q", name, got, want)

@@ -10,14 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/typed"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // residualCommand returns meridian residual, which lists the clients that still reach drained endpoints.
-func residualCommand(g *cli.GlobalFlags) *cobra.Command {
+func residualCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var since string
 	c := &cobra.Command{
 		Use:   "residual ID|TARGET",
@@ -29,8 +29,8 @@ The data comes from access logs that you send with meridian sidecar or PUT /api/
 Give a drain's ID, or a TARGET with --since. TARGET is one of
 ` + targetFormsHelp + `.`,
 		Example:           "  meridian residual c17\n  meridian residual us-east --since 2h",
-		Args:              cli.ExactlyOneArg("ID or TARGET", "see meridian get drains"),
-		ValidArgsFunction: cli.CompleteArgs(g, controlNames("")),
+		Args:              cmdutil.ExactlyOneArg("ID or TARGET", "see meridian get drains"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, controlNames("")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			target, err := residualTarget(cmd.Context(), g, args[0], since != "")
 			if err != nil {
@@ -57,7 +57,7 @@ Give a drain's ID, or a TARGET with --since. TARGET is one of
 				return err
 			}
 
-			list, r, err := cli.Decode[api.ResidualList](cli.ReadResponse(conn.GetResidual(cmd.Context(), &params)))
+			list, r, err := cmdutil.Decode[api.ResidualList](cmdutil.ReadResponse(conn.GetResidual(cmd.Context(), &params)))
 			if err != nil {
 				return err
 			}
@@ -75,7 +75,7 @@ Give a drain's ID, or a TARGET with --since. TARGET is one of
 }
 
 // residualTarget returns the target that the argument of meridian residual names, or "" if it is taken for an ID.
-func residualTarget(ctx context.Context, g *cli.GlobalFlags, text string, hasSince bool) (string, error) {
+func residualTarget(ctx context.Context, g *cmdutil.GlobalFlags, text string, hasSince bool) (string, error) {
 	isID := controlID.MatchString(text)
 	if isID && !hasSince {
 		return "", nil
@@ -83,7 +83,7 @@ func residualTarget(ctx context.Context, g *cli.GlobalFlags, text string, hasSin
 
 	target, err := g.ResolveTarget(ctx, text, nil)
 	mayBeID := isID || (!hasSince && !strings.Contains(text, "/"))
-	if mayBeID && !errors.Is(err, cli.ErrAmbiguous) {
+	if mayBeID && !errors.Is(err, cmdutil.ErrAmbiguous) {
 		return target, nil
 	}
 	return target, err
@@ -94,11 +94,11 @@ func printResidualClients(w io.Writer, list api.ResidualList) {
 		fmt.Fprintf(w, "No data from unreachable nodes: %s.\n", strings.Join(list.Missing, ", "))
 	}
 	if len(list.Items) == 0 && !list.Measured {
-		fmt.Fprintf(w, "Not measured: no uploaded logs cover the target after %s.\n", cli.FormatTime(list.Since))
+		fmt.Fprintf(w, "Not measured: no uploaded logs cover the target after %s.\n", cmdutil.FormatTime(list.Since))
 		return
 	}
 	if len(list.Items) == 0 {
-		fmt.Fprintf(w, "The uploaded logs show no clients after %s.\n", cli.FormatTime(list.Since))
+		fmt.Fprintf(w, "The uploaded logs show no clients after %s.\n", cmdutil.FormatTime(list.Since))
 		return
 	}
 
@@ -108,10 +108,10 @@ func printResidualClients(w io.Writer, list api.ResidualList) {
 		if r.Asn != 0 {
 			asn = fmt.Sprint("AS", r.Asn)
 		}
-		rows = append(rows, []string{r.Client, asn, cli.OrDash(r.Country), r.To, fmt.Sprint(r.Count), cli.FormatTimeMillis(r.LastAt), r.After, cli.OrDash(r.Source)})
+		rows = append(rows, []string{r.Client, asn, cmdutil.OrDash(r.Country), r.To, fmt.Sprint(r.Count), cmdutil.FormatTimeMillis(r.LastAt), r.After, cmdutil.OrDash(r.Source)})
 	}
 
-	cli.PrintTable(w, []string{"CLIENTS", "ASN", "COUNTRY", "TO", "COUNT", "LAST", "AFTER", "SOURCE"}, rows)
+	cmdutil.PrintTable(w, []string{"CLIENTS", "ASN", "COUNTRY", "TO", "COUNT", "LAST", "AFTER", "SOURCE"}, rows)
 	if more := list.Total - len(list.Items); more > 0 {
 		fmt.Fprintf(w, "Networks not shown: %d.\n", more)
 	}

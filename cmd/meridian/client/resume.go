@@ -9,15 +9,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // resumeCommand returns meridian resume, which lets an endpoint recover that a monitor with resume: manual holds down.
-func resumeCommand(g *cli.GlobalFlags) *cobra.Command {
+func resumeCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var reason string
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "resume POOL/ENDPOINT|ADDRESS --reason TEXT",
 		Short: "Return a server to service after a manual hold",
@@ -28,8 +28,8 @@ server has recovered.
 
 Other servers recover automatically. To end a drain, use meridian undrain.`,
 		Example:           `  meridian resume db-eu/a --reason "data verified"`,
-		Args:              cli.ExactlyOneArg("POOL/ENDPOINT", "a server's name from meridian get health"),
-		ValidArgsFunction: cli.CompleteArgs(g, endpointNames),
+		Args:              cmdutil.ExactlyOneArg("POOL/ENDPOINT", "a server's name from meridian get health"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, endpointNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if strings.TrimSpace(reason) == "" {
 				return errors.New("resuming a server needs a reason: add --reason TEXT for the next person on call")
@@ -49,7 +49,7 @@ Other servers recover automatically. To end a drain, use meridian undrain.`,
 				return conn.ResumeEndpoint(cmd.Context(), endpoint, nil, api.ResumeRequest{Reason: reason})
 			}
 			if dryRun.Enabled {
-				h, _, err := cli.Decode[api.EndpointHealth](cli.ReadResponse(conn.GetHealth(cmd.Context(), endpoint)))
+				h, _, err := cmdutil.Decode[api.EndpointHealth](cmdutil.ReadResponse(conn.GetHealth(cmd.Context(), endpoint)))
 				if err != nil {
 					return err
 				}
@@ -59,14 +59,14 @@ Other servers recover automatically. To end a drain, use meridian undrain.`,
 
 			name := policy.EndpointPath(endpoint)
 			done := fmt.Sprintf("Resumed %s. It returns to service once the nodes agree it is up. Reason: %s", name, reason)
-			return cli.SendWrite(cmd, g, call, done, func(out io.Writer) {
-				fmt.Fprintf(out, "Follow it: meridian get health %s -w\n", cli.ShellQuote(name))
-				cli.PrintNoUndo(out, "to keep it out of service, run meridian drain endpoint/"+name+" --reason TEXT")
+			return cmdutil.SendWrite(cmd, g, call, done, func(out io.Writer) {
+				fmt.Fprintf(out, "Follow it: meridian get health %s -w\n", cmdutil.ShellQuote(name))
+				cmdutil.PrintNoUndo(out, "to keep it out of service, run meridian drain endpoint/"+name+" --reason TEXT")
 			})
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
+	dryRun = cmdutil.AddDryRunFlag(c)
 	c.Flags().StringVar(&reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
 	return c
 }

@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/drillcmd"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func historyCommand(g *cli.GlobalFlags) *cobra.Command {
+func historyCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var limit int
 	var before uint64
 	c := &cobra.Command{
@@ -46,7 +46,7 @@ renewals of certificates share one line; -o json and meridian audit list each of
 const maxRevisionPage = 1000
 
 // listRevisions prints a page of revisions. As text, it reads further pages until it has params.Limit lines.
-func listRevisions(cmd *cobra.Command, g *cli.GlobalFlags, params api.ListRevisionsParams) error {
+func listRevisions(cmd *cobra.Command, g *cmdutil.GlobalFlags, params api.ListRevisionsParams) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
@@ -55,7 +55,7 @@ func listRevisions(cmd *cobra.Command, g *cli.GlobalFlags, params api.ListRevisi
 	out, limit := cmd.OutOrStdout(), params.Limit
 	var lines []revisionLine
 	for {
-		page, r, err := cli.Decode[api.RevisionPage](cli.ReadResponse(conn.ListRevisions(cmd.Context(), &params)))
+		page, r, err := cmdutil.Decode[api.RevisionPage](cmdutil.ReadResponse(conn.ListRevisions(cmd.Context(), &params)))
 		if err != nil {
 			return err
 		}
@@ -84,12 +84,12 @@ func printRevisions(out io.Writer, lines []revisionLine, last api.RevisionPage) 
 	for _, line := range lines {
 		rows = append(rows, line.row())
 	}
-	cli.PrintTable(out, revisionHeading, rows)
+	cmdutil.PrintTable(out, revisionHeading, rows)
 
 	if last.Next != 0 {
 		fmt.Fprintf(out, "More: meridian history --before %d\n", last.Next)
 	} else if !last.BeginsAt.IsZero() {
-		fmt.Fprintf(out, "The history begins at %s. Older revisions have expired, but meridian audit still lists some.\n", cli.FormatTime(last.BeginsAt))
+		fmt.Fprintf(out, "The history begins at %s. Older revisions have expired, but meridian audit still lists some.\n", cmdutil.FormatTime(last.BeginsAt))
 	}
 }
 
@@ -127,15 +127,15 @@ func (l revisionLine) row() []string {
 
 	var what []string
 	for _, routine := range slices.Sorted(maps.Keys(counts)) {
-		what = append(what, cli.CountText(counts[routine], routine))
+		what = append(what, cmdutil.CountText(counts[routine], routine))
 	}
 
 	names := func(set map[string]bool) string {
-		return cli.OrDash(cli.ShortListOf(slices.Sorted(maps.Keys(set)), len(set)))
+		return cmdutil.OrDash(cmdutil.ShortListOf(slices.Sorted(maps.Keys(set)), len(set)))
 	}
 	return []string{
-		fmt.Sprintf("%d-%d", l.oldest().Revision, l[0].Revision), cli.FormatTime(l[0].At), names(actors), strings.Join(what, ", "), names(objects), "-",
-		"since " + cli.FormatTime(l.oldest().At),
+		fmt.Sprintf("%d-%d", l.oldest().Revision, l[0].Revision), cmdutil.FormatTime(l[0].At), names(actors), strings.Join(what, ", "), names(objects), "-",
+		"since " + cmdutil.FormatTime(l.oldest().At),
 	}
 }
 
@@ -143,8 +143,8 @@ var revisionHeading = []string{"REVISION", "AT", "WHO", "WHAT", "OBJECT", "WHY",
 
 func revisionRow(v api.Revision) []string {
 	return []string{
-		strconv.FormatUint(v.Revision, 10), cli.FormatTime(v.At), cmp.Or(v.ActorName, v.Actor, "-"), v.Kind, cmp.Or(objectText(v.Object, v.ObjectName, v.Practice), cli.CountText(v.Objects, "object")), cli.OrDash(v.Reason),
-		cli.OrDash(v.Summary),
+		strconv.FormatUint(v.Revision, 10), cmdutil.FormatTime(v.At), cmp.Or(v.ActorName, v.Actor, "-"), v.Kind, cmp.Or(objectText(v.Object, v.ObjectName, v.Practice), cmdutil.CountText(v.Objects, "object")), cmdutil.OrDash(v.Reason),
+		cmdutil.OrDash(v.Summary),
 	}
 }
 
@@ -157,8 +157,8 @@ func objectText(object, tokenName string, practice bool) string {
 }
 
 // revisionNames lists the newest revisions with their kind, author and reason, for completion.
-func revisionNames(ctx context.Context, c *cli.Connection) []string {
-	page, _, err := cli.Decode[api.RevisionPage](cli.ReadResponse(c.ListRevisions(ctx, nil)))
+func revisionNames(ctx context.Context, c *cmdutil.Connection) []string {
+	page, _, err := cmdutil.Decode[api.RevisionPage](cmdutil.ReadResponse(c.ListRevisions(ctx, nil)))
 	if err != nil {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -104,7 +104,7 @@ func TestOldTimesAreReadable(t *testing.T) {
 	}
 
 	old := time.Now().UTC().AddDate(0, 0, -400)
-	if got := cli.FormatDay(old, "15:04Z"); !strings.Contains(got, fmt.Sprint(" ", old.Year(), " ")) {
+	if got := cmdutil.FormatDay(old, "15:04Z"); !strings.Contains(got, fmt.Sprint(" ", old.Year(), " ")) {
 		t.Errorf("%q lacks the year", got)
 	}
 }

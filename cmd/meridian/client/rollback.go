@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -18,7 +18,7 @@ import (
 // revertAction holds the parts and flags that rollback and undo share. Both preview, confirm, and then write at the
 // previewed revision.
 type revertAction struct {
-	send      func(context.Context, *cli.Connection, uint64, api.RollbackParams) (*http.Response, error)
+	send      func(context.Context, *cmdutil.Connection, uint64, api.RollbackParams) (*http.Response, error)
 	undoArg   func(created uint64) uint64 // the argument with which the same command reverses this one
 	unchanged string                      // format: the given revision
 	done      string                      // format: the given revision, the new revision
@@ -26,10 +26,10 @@ type revertAction struct {
 	dryRun, force, yes bool
 }
 
-func rollbackCommand(g *cli.GlobalFlags) *cobra.Command {
+func rollbackCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	v := &revertAction{
 		send: func(
-			ctx context.Context, conn *cli.Connection, rev uint64, p api.RollbackParams,
+			ctx context.Context, conn *cmdutil.Connection, rev uint64, p api.RollbackParams,
 		) (*http.Response, error) {
 			return conn.Rollback(ctx, rev, &p)
 		},
@@ -52,10 +52,10 @@ forced states, except that a drain stays with its servers.`,
 	})
 }
 
-func undoCommand(g *cli.GlobalFlags) *cobra.Command {
+func undoCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	v := &revertAction{
 		send: func(
-			ctx context.Context, conn *cli.Connection, rev uint64, p api.RollbackParams,
+			ctx context.Context, conn *cmdutil.Connection, rev uint64, p api.RollbackParams,
 		) (*http.Response, error) {
 			return conn.UndoRevision(ctx, rev, &api.UndoRevisionParams{DryRun: p.DryRun, Force: p.Force, IfMatch: p.IfMatch})
 		},
@@ -81,39 +81,39 @@ deleting objects. If a review rule applies, use meridian draft create --undo.`,
 }
 
 // command adds the argument, flags and action to c, which supplies the help text.
-func (a *revertAction) command(g *cli.GlobalFlags, c *cobra.Command) *cobra.Command {
-	c.Args = cli.ExactlyOneArg("REVISION", "from meridian history")
-	c.ValidArgsFunction = cli.CompleteArgs(g, revisionNames)
+func (a *revertAction) command(g *cmdutil.GlobalFlags, c *cobra.Command) *cobra.Command {
+	c.Args = cmdutil.ExactlyOneArg("REVISION", "from meridian history")
+	c.ValidArgsFunction = cmdutil.CompleteArgs(g, revisionNames)
 	c.RunE = func(cmd *cobra.Command, args []string) error { return a.run(cmd, g, args[0]) }
 	c.Flags().BoolVar(&a.dryRun, "dry-run", false, "preview the changes and their effect on clients")
-	c.Flags().BoolVar(&a.force, "force", false, cli.ForceUsage)
-	cli.AddYesFlag(c, &a.yes)
-	cli.AddReasonFlag(c, g)
-	cli.AddOverrideFlag(c, g)
+	c.Flags().BoolVar(&a.force, "force", false, cmdutil.ForceUsage)
+	cmdutil.AddYesFlag(c, &a.yes)
+	cmdutil.AddReasonFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 	return c
 }
 
 // confirm asks before objects are deleted, and on a terminal also before the endpoints of an owner are changed.
 func (a *revertAction) confirm(cmd *cobra.Command, plan api.ConfigResult) error {
 	var question strings.Builder
-	if cli.IsTerminal(cmd.InOrStdin()) || cli.DeletionSummary(plan) != "" {
-		question.WriteString(cli.ProtectionWarnings(plan))
+	if cmdutil.IsTerminal(cmd.InOrStdin()) || cmdutil.DeletionSummary(plan) != "" {
+		question.WriteString(cmdutil.ProtectionWarnings(plan))
 	}
-	if cli.IsTerminal(cmd.InOrStdin()) {
-		cli.PrintWarnings(&question, cli.WarningsWithCode(message.OwnedChanged, plan))
+	if cmdutil.IsTerminal(cmd.InOrStdin()) {
+		cmdutil.PrintWarnings(&question, cmdutil.WarningsWithCode(message.OwnedChanged, plan))
 	}
-	if impact := cli.DeletionSummary(plan); impact != "" {
+	if impact := cmdutil.DeletionSummary(plan); impact != "" {
 		question.WriteString("This deletes " + impact + ".")
 	}
 
 	if question.Len() == 0 {
 		return nil
 	}
-	return cli.Confirm(cmd, a.yes, strings.TrimSpace(question.String()))
+	return cmdutil.Confirm(cmd, a.yes, strings.TrimSpace(question.String()))
 }
 
 // run previews, confirms and applies the rollback or undo of the revision in arg.
-func (a *revertAction) run(cmd *cobra.Command, g *cli.GlobalFlags, arg string) error {
+func (a *revertAction) run(cmd *cobra.Command, g *cmdutil.GlobalFlags, arg string) error {
 	rev, err := parseRevision(arg)
 	if err != nil {
 		return err
@@ -125,7 +125,7 @@ func (a *revertAction) run(cmd *cobra.Command, g *cli.GlobalFlags, arg string) e
 	}
 
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	plan, planned, err := cli.Decode[api.ConfigResult](cli.ReadResponse(a.send(ctx, conn, rev, api.RollbackParams{DryRun: true, Force: a.force})))
+	plan, planned, err := cmdutil.Decode[api.ConfigResult](cmdutil.ReadResponse(a.send(ctx, conn, rev, api.RollbackParams{DryRun: true, Force: a.force})))
 	if err != nil {
 		return err
 	}
@@ -137,15 +137,15 @@ func (a *revertAction) run(cmd *cobra.Command, g *cli.GlobalFlags, arg string) e
 
 		if len(plan.Changes) == 0 {
 			fmt.Fprintf(out, a.unchanged, rev)
-			cli.PrintWarnings(out, plan.Warnings)
+			cmdutil.PrintWarnings(out, plan.Warnings)
 			return nil
 		}
 
-		cli.PrintPlan(out, plan)
+		cmdutil.PrintPlan(out, plan)
 		return nil
 	}
 
-	if why := cli.WarningsWithCode(message.NeedsForce, plan); len(why) > 0 {
+	if why := cmdutil.WarningsWithCode(message.NeedsForce, plan); len(why) > 0 {
 		return errors.New(why[0])
 	}
 
@@ -153,8 +153,8 @@ func (a *revertAction) run(cmd *cobra.Command, g *cli.GlobalFlags, arg string) e
 		return err
 	}
 
-	result, r, err := cli.Decode[api.ConfigResult](cli.ReadResponse(a.send(ctx, conn, rev, api.RollbackParams{Force: a.force, IfMatch: planned.Revision()})))
-	if cli.IsErrorKind(err, "stale") {
+	result, r, err := cmdutil.Decode[api.ConfigResult](cmdutil.ReadResponse(a.send(ctx, conn, rev, api.RollbackParams{Force: a.force, IfMatch: planned.Revision()})))
+	if cmdutil.IsErrorKind(err, "stale") {
 		return errors.Join(err, errors.New("someone else made a change to the cluster after this command read it, so nothing was changed; preview again with --dry-run"))
 	}
 	if err != nil {
@@ -166,24 +166,24 @@ func (a *revertAction) run(cmd *cobra.Command, g *cli.GlobalFlags, arg string) e
 
 	if len(plan.Changes) == 0 {
 		fmt.Fprintf(out, a.unchanged, rev)
-		cli.PrintWarnings(out, result.Warnings)
+		cmdutil.PrintWarnings(out, result.Warnings)
 		return nil
 	}
 
-	cli.PrintEffectsOf(out, plan)
+	cmdutil.PrintEffectsOf(out, plan)
 	fmt.Fprintln(out)
-	cli.PrintChangesInFull(out, plan.Changes)
+	cmdutil.PrintChangesInFull(out, plan.Changes)
 	if plan.More > 0 {
-		fmt.Fprintf(out, "and %s\n", cli.CountText(plan.More, "more change"))
+		fmt.Fprintf(out, "and %s\n", cmdutil.CountText(plan.More, "more change"))
 	}
 
 	fmt.Fprintf(out, a.done, rev, result.Revision)
 	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
-	if len(cli.WarningsWithCode(message.NoRollback, result)) > 0 {
-		cli.PrintNoUndo(out, "this change is too large for the history; apply your own copy of the document and zones")
+	if len(cmdutil.WarningsWithCode(message.NoRollback, result)) > 0 {
+		cmdutil.PrintNoUndo(out, "this change is too large for the history; apply your own copy of the document and zones")
 		return nil
 	}
 
-	cli.PrintUndo(out, cmd.Name(), strconv.FormatUint(a.undoArg(result.Revision), 10))
+	cmdutil.PrintUndo(out, cmd.Name(), strconv.FormatUint(a.undoArg(result.Revision), 10))
 	return nil
 }

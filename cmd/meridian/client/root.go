@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/accesscmd"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/clustercmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/drillcmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/feedcmd"
@@ -26,22 +26,22 @@ const writesLogs = "writes-logs"
 func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, out, errs io.Writer) int {
 	root.SetIn(in)
 	if cmd, _, err := root.Find(args); err != nil || cmd.Annotations[writesLogs] == "" {
-		out, errs = cli.EscapedWriter(out), cli.EscapedWriter(errs)
+		out, errs = cmdutil.EscapedWriter(out), cmdutil.EscapedWriter(errs)
 	}
 
 	root.SetOut(out)
 	root.SetErr(errs)
 	completeHelpTopics(root)
 	shortenHelp(root)
-	err := executeOrGuess(root, cli.JoinWatchArgs(args), func(args []string) error {
+	err := executeOrGuess(root, cmdutil.JoinWatchArgs(args), func(args []string) error {
 		root.SetArgs(args)
 		return root.ExecuteContext(ctx)
 	})
 	if err == nil {
-		return cli.ExitOK
+		return cmdutil.ExitOK
 	}
 
-	end := cli.ExitCodeError{Code: cli.ExitError, Cause: err}
+	end := cmdutil.ExitCodeError{Code: cmdutil.ExitError, Cause: err}
 	errors.As(err, &end)
 	if end.Cause != nil {
 		fmt.Fprintln(root.ErrOrStderr(), "Error:", strings.ReplaceAll(end.Cause.Error(), "\n", "\n  "))
@@ -62,8 +62,8 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		SilenceUsage: true, SilenceErrors: true,
 	}
 
-	cli.SetVersion(version)
-	g := cli.AddGlobalFlags(root)
+	cmdutil.SetVersion(version)
+	g := cmdutil.AddGlobalFlags(root)
 	servers := slices.Concat(own, []*cobra.Command{externalDNSCommand(g), feedcmd.Observe(g)})
 	for _, c := range servers {
 		if c.Annotations == nil {
@@ -84,7 +84,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		contextCommand(g), versionCommand(g, version, commit), scriptingTopic(),
 	}
 
-	cli.AddGrouped(root, rootGroups, slices.Concat(
+	cmdutil.AddGrouped(root, rootGroups, slices.Concat(
 		servers,
 		commands,
 		zonecmd.Commands(g, getZones),
@@ -107,7 +107,9 @@ func eachCommand(c *cobra.Command, visit func(*cobra.Command)) {
 
 // Confirm prints a warning and asks the user whether to continue. It returns nil if yes is set or the user agrees.
 // Without a terminal, it fails unless yes is set.
-func Confirm(cmd *cobra.Command, yes bool, impact string) error { return cli.Confirm(cmd, yes, impact) }
+func Confirm(cmd *cobra.Command, yes bool, impact string) error {
+	return cmdutil.Confirm(cmd, yes, impact)
+}
 
 // ShellQuote quotes a word for a shell, if it needs quoting.
-func ShellQuote(word string) string { return cli.ShellQuote(word) }
+func ShellQuote(word string) string { return cmdutil.ShellQuote(word) }

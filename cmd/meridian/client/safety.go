@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // safetyCommand returns meridian safety, which shows the safety rules and the targets that can be drained now.
-func safetyCommand(g *cli.GlobalFlags) *cobra.Command {
+func safetyCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "safety",
 		Short: "Show safety rules and what you can drain now",
@@ -31,7 +31,7 @@ would overload a region or pool, or has an unknown effect on it. Each rule has a
 		Example: "  meridian safety\n  meridian safety -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, c *cli.Connection) (*http.Response, error) { return c.GetSafety(ctx) }, printSafety)
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, c *cmdutil.Connection) (*http.Response, error) { return c.GetSafety(ctx) }, printSafety)
 		},
 	}
 }
@@ -46,7 +46,7 @@ func printSafety(out io.Writer, v api.SafetyReport) {
 			rows = append(rows, []string{s.Rule, string(s.State), strings.Join(s.Wants, "; ")})
 		}
 
-		cli.PrintTable(out, []string{"RULE", "STATE", "WANTS"}, rows)
+		cmdutil.PrintTable(out, []string{"RULE", "STATE", "WANTS"}, rows)
 		for _, s := range v.Items {
 			for _, text := range s.Says {
 				fmt.Fprintf(out, "  %s: %s\n", s.Rule, text)
@@ -66,9 +66,9 @@ func printSafety(out io.Writer, v api.SafetyReport) {
 		} else if len(t.Warnings) > 0 {
 			now = "risky"
 		}
-		rows = append(rows, []string{t.Target, now, cli.OrDash(cmp.Or(strings.Join(t.Rules, ", "), cmp.Or(t.Problems...), cmp.Or(t.Warnings...)))})
+		rows = append(rows, []string{t.Target, now, cmdutil.OrDash(cmp.Or(strings.Join(t.Rules, ", "), cmp.Or(t.Problems...), cmp.Or(t.Warnings...)))})
 	}
 
 	fmt.Fprintln(out)
-	cli.PrintTable(out, []string{"DRAIN OF", "NOW", "AGAINST IT"}, rows)
+	cmdutil.PrintTable(out, []string{"DRAIN OF", "NOW", "AGAINST IT"}, rows)
 }

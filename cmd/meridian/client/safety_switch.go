@@ -11,13 +11,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // switchCommand returns meridian switch, which manages the switches that gate safety rules.
-func switchCommand(g *cli.GlobalFlags) *cobra.Command {
+func switchCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "switch",
 		Short: "Manage the switches that gate safety rules",
@@ -29,16 +29,16 @@ func switchCommand(g *cli.GlobalFlags) *cobra.Command {
 }
 
 // switchSetCommand returns switch on or switch off.
-func switchSetCommand(g *cli.GlobalFlags, word string, on bool) *cobra.Command {
+func switchSetCommand(g *cmdutil.GlobalFlags, word string, on bool) *cobra.Command {
 	var reason string
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   word + " NAME --reason TEXT",
 		Short: "Turn a switch " + word,
 		Long: "Turn a switch " + word + `. A safety rule with gate: NAME allows changes to the drains,
 shares and forced states that it covers only while that switch is on.`,
 		Example: "  meridian switch " + word + " change-window --reason CHG-4711",
-		Args:    cli.ExactlyOneArg("NAME", "such as change-window"),
+		Args:    cmdutil.ExactlyOneArg("NAME", "such as change-window"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if strings.TrimSpace(reason) == "" {
 				return errors.New("changing a switch needs a reason: add --reason TEXT for the next person on call (a safety switch allows or blocks traffic changes, such as drains)")
@@ -68,18 +68,18 @@ shares and forced states that it covers only while that switch is on.`,
 			if err != nil {
 				return err
 			}
-			return cli.SendWrite(cmd, g, call, "Switch "+args[0]+" is "+word+".", func(out io.Writer) { cli.PrintUndo(out, undoArgs...) })
+			return cmdutil.SendWrite(cmd, g, call, "Switch "+args[0]+" is "+word+".", func(out io.Writer) { cmdutil.PrintUndo(out, undoArgs...) })
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
+	dryRun = cmdutil.AddDryRunFlag(c)
 	c.Flags().StringVar(&reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
 	return c
 }
 
 // fetchSwitches fetches all switches, keyed by name.
-func fetchSwitches(cmd *cobra.Command, conn *cli.Connection) (map[string]api.Switch, error) {
-	list, _, err := cli.Decode[api.SwitchList](cli.ReadResponse(conn.ListSwitches(cmd.Context())))
+func fetchSwitches(cmd *cobra.Command, conn *cmdutil.Connection) (map[string]api.Switch, error) {
+	list, _, err := cmdutil.Decode[api.SwitchList](cmdutil.ReadResponse(conn.ListSwitches(cmd.Context())))
 	found := map[string]api.Switch{}
 	for _, v := range list.Items {
 		found[v.Name] = v
@@ -88,7 +88,7 @@ func fetchSwitches(cmd *cobra.Command, conn *cli.Connection) (map[string]api.Swi
 }
 
 // switchUndoCommand returns the command line that restores a switch to its current state.
-func switchUndoCommand(cmd *cobra.Command, conn *cli.Connection, name string) ([]string, error) {
+func switchUndoCommand(cmd *cobra.Command, conn *cmdutil.Connection, name string) ([]string, error) {
 	all, err := fetchSwitches(cmd, conn)
 	v, ok := all[name]
 	switch {
@@ -101,7 +101,7 @@ func switchUndoCommand(cmd *cobra.Command, conn *cli.Connection, name string) ([
 }
 
 // switchImpact describes the safety rules that a switch gates.
-func switchImpact(cmd *cobra.Command, conn *cli.Connection, name string) (string, error) {
+func switchImpact(cmd *cobra.Command, conn *cmdutil.Connection, name string) (string, error) {
 	cfg, err := conn.Config(cmd.Context())
 	if err != nil {
 		return "", err
@@ -117,17 +117,17 @@ func switchImpact(cmd *cobra.Command, conn *cli.Connection, name string) (string
 	if len(rules) == 0 {
 		return "no safety rule uses switch " + name, nil
 	}
-	return cli.CountText(len(rules), "safety rule") + " (" + cli.ShortList(rules) + ") gated by switch " + name, nil
+	return cmdutil.CountText(len(rules), "safety rule") + " (" + cmdutil.ShortList(rules) + ") gated by switch " + name, nil
 }
 
-func switchListCommand(g *cli.GlobalFlags) *cobra.Command {
+func switchListCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the switches",
 		Example: "  meridian switch list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, c *cli.Connection) (*http.Response, error) { return c.ListSwitches(ctx) }, printSwitches)
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, c *cmdutil.Connection) (*http.Response, error) { return c.ListSwitches(ctx) }, printSwitches)
 		},
 	}
 }
@@ -144,19 +144,19 @@ func printSwitches(out io.Writer, list api.SwitchList) {
 		if v.On {
 			is = "on"
 		}
-		rows = append(rows, []string{v.Name, is, cmp.Or(v.ActorName, v.Actor), cli.FormatTime(v.At), cli.OrDash(strings.Join(v.Rules, ", ")), v.Reason})
+		rows = append(rows, []string{v.Name, is, cmp.Or(v.ActorName, v.Actor), cmdutil.FormatTime(v.At), cmdutil.OrDash(strings.Join(v.Rules, ", ")), v.Reason})
 	}
-	cli.PrintTable(out, []string{"NAME", "IS", "BY", "SINCE", "RULES", "REASON"}, rows)
+	cmdutil.PrintTable(out, []string{"NAME", "IS", "BY", "SINCE", "RULES", "REASON"}, rows)
 }
 
-func switchDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
-	var dryRun *cli.DryRunner
+func switchDeleteCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:     "delete NAME",
 		Short:   "Delete a switch",
 		Long:    "Delete a switch. A deleted switch counts as off. You cannot delete one that a safety rule uses.",
 		Example: "  meridian switch delete change-window",
-		Args:    cli.ExactlyOneArg("NAME", "a safety switch's name from meridian switch list"),
+		Args:    cmdutil.ExactlyOneArg("NAME", "a safety switch's name from meridian switch list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -176,11 +176,11 @@ func switchDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return cli.SendWrite(cmd, g, call, "Deleted switch "+args[0]+".", func(out io.Writer) { cli.PrintUndo(out, undoArgs...) })
+			return cmdutil.SendWrite(cmd, g, call, "Deleted switch "+args[0]+".", func(out io.Writer) { cmdutil.PrintUndo(out, undoArgs...) })
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }

@@ -8,11 +8,11 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
 // printFieldDoc prints the documentation of a configuration field and lists its subfields.
-func printFieldDoc(g *cli.GlobalFlags, w io.Writer, path string, s *schema, isRequired bool) error {
+func printFieldDoc(g *cmdutil.GlobalFlags, w io.Writer, path string, s *schema, isRequired bool) error {
 	all, err := loadSchemas()
 	if err != nil {
 		return err
@@ -34,7 +34,7 @@ func printFieldDoc(g *cli.GlobalFlags, w io.Writer, path string, s *schema, isRe
 	}
 
 	fmt.Fprintf(w, "%s  (%s%s)\n", f.Path, f.Type, need)
-	for _, l := range wrapText(f.Description, cli.MaxLineWidth-2) {
+	for _, l := range wrapText(f.Description, cmdutil.MaxLineWidth-2) {
 		fmt.Fprintln(w, "  "+l)
 	}
 
@@ -62,10 +62,10 @@ func printFieldDoc(g *cli.GlobalFlags, w io.Writer, path string, s *schema, isRe
 		if c.Required {
 			what = strings.TrimSpace("(required) " + what)
 		}
-		rows = append(rows, []string{strings.TrimPrefix(c.Path, path+"."), c.Type, cli.OrDash(what)})
+		rows = append(rows, []string{strings.TrimPrefix(c.Path, path+"."), c.Type, cmdutil.OrDash(what)})
 	}
 
-	cli.PrintTable(w, []string{"FIELD", "TYPE", "WHAT"}, rows)
+	cmdutil.PrintTable(w, []string{"FIELD", "TYPE", "WHAT"}, rows)
 	return nil
 }
 
@@ -117,7 +117,7 @@ func exampleText(n yaml.Node) string {
 	}
 
 	text, err := yaml.Marshal(&n)
-	if err == nil && len(text) > cli.MaxLineWidth-12 {
+	if err == nil && len(text) > cmdutil.MaxLineWidth-12 {
 		plain(&n, 0)
 		var b strings.Builder
 		e := yaml.NewEncoder(&b)

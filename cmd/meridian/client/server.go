@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func serverCommand(g *cli.GlobalFlags) *cobra.Command {
+func serverCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "server",
 		Short: "List, add, replace and remove the servers behind your services",
@@ -35,7 +35,7 @@ meridian cluster and meridian serve.`,
 	return c
 }
 
-func serverListCommand(g *cli.GlobalFlags) *cobra.Command {
+func serverListCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var filter api.ListServersParams
 	c := &cobra.Command{
 		Use:   "list [ADDRESS]",
@@ -44,7 +44,7 @@ func serverListCommand(g *cli.GlobalFlags) *cobra.Command {
 for only some of them; --service shows what one of them sees. JOBS shows what the server's
 sidecar does, and whether it is silent or failing.`,
 		Example: "  meridian server list\n  meridian server list --service www.gtm.example.com\n  meridian server list 192.0.2.10 -o json",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cmdutil.CompleteArgs(g, serverAddresses),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if filter.Address, err = resolveServer(cmd.Context(), g, cmp.Or(args...)); err != nil {
 				return err
@@ -59,9 +59,9 @@ sidecar does, and whether it is silent or failing.`,
 }
 
 // listServers prints the servers that pass a filter. Programs get the list that is not merged, which they rely on.
-func listServers(cmd *cobra.Command, g *cli.GlobalFlags, filter api.ListServersParams) error {
+func listServers(cmd *cobra.Command, g *cmdutil.GlobalFlags, filter api.ListServersParams) error {
 	if isStructured(g) {
-		return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+		return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 			return conn.ListServers(ctx, &filter)
 		}, func(io.Writer, api.ServerList) {}) // no table is printed
 	}
@@ -81,12 +81,12 @@ func listServers(cmd *cobra.Command, g *cli.GlobalFlags, filter api.ListServersP
 }
 
 // isStructured reports whether the output is for a program.
-func isStructured(g *cli.GlobalFlags) bool { return g.Output == "json" || g.Output == "yaml" }
+func isStructured(g *cmdutil.GlobalFlags) bool { return g.Output == "json" || g.Output == "yaml" }
 
 // mergedServers returns each server that passes a filter and has an address or a hostname.
-func mergedServers(ctx context.Context, conn *cli.Connection, filter api.ListServersParams) ([]api.ServerSummary, error) {
+func mergedServers(ctx context.Context, conn *cmdutil.Connection, filter api.ListServersParams) ([]api.ServerSummary, error) {
 	filter.Merged = new(true)
-	list, _, err := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, &filter)))
+	list, _, err := cmdutil.Decode[api.ServerList](cmdutil.ReadResponse(conn.ListServers(ctx, &filter)))
 	return slices.DeleteFunc(list.Items, func(s api.ServerSummary) bool { return s.Address == "" }), err
 }
 
@@ -101,7 +101,7 @@ func printServers(w io.Writer, servers []api.ServerSummary) {
 	var rows [][]string
 	var owners []string
 	for _, s := range servers {
-		row := []string{s.Address, cli.OrDash(s.Region), stateText(s.State, s.Label), cli.OrDash(cli.ShortList(s.Services)), cli.OrDash(s.Why)}
+		row := []string{s.Address, cmdutil.OrDash(s.Region), stateText(s.State, s.Label), cmdutil.OrDash(cmdutil.ShortList(s.Services)), cmdutil.OrDash(s.Why)}
 		if hasJobs {
 			row = append(row, jobsText(s.Jobs))
 		}
@@ -109,7 +109,7 @@ func printServers(w io.Writer, servers []api.ServerSummary) {
 		rows = append(rows, row)
 		owners = append(owners, strings.Join(s.Owners, ", "))
 	}
-	cli.PrintTable(w, addOwnerColumn(heading, rows, owners), rows)
+	cmdutil.PrintTable(w, addOwnerColumn(heading, rows, owners), rows)
 
 	for _, s := range servers {
 		if s.Jobs != nil && s.Jobs.State == "failing" {
@@ -127,7 +127,7 @@ func jobsText(jobs *api.ServerJobs) string {
 	case jobs == nil:
 		return "-"
 	case jobs.State == "working":
-		return cli.OrDash(strings.Join(jobs.Names, ", "))
+		return cmdutil.OrDash(strings.Join(jobs.Names, ", "))
 	case len(jobs.Names) == 0:
 		return jobs.State
 	case jobs.State == "failing" && jobs.Failing != nil:
@@ -139,8 +139,8 @@ func jobsText(jobs *api.ServerJobs) string {
 
 // resolveServer returns the addresses or the hostname of the server that text names, with or without its pool. Text that
 // is an address or a server's hostname stays as it is, and so does an unknown hostname, for the node to judge.
-func resolveServer(ctx context.Context, g *cli.GlobalFlags, text string) (string, error) {
-	if text == "" || (cli.LooksLikeHost(text) && cli.AddressTarget(text) != text) {
+func resolveServer(ctx context.Context, g *cmdutil.GlobalFlags, text string) (string, error) {
+	if text == "" || (cmdutil.LooksLikeHost(text) && cmdutil.AddressTarget(text) != text) {
 		return text, nil
 	}
 
@@ -148,21 +148,21 @@ func resolveServer(ctx context.Context, g *cli.GlobalFlags, text string) (string
 	if err != nil {
 		return "", err
 	}
-	if cli.LooksLikeHost(text) && conn.HostnameTarget(ctx, text) != "" {
+	if cmdutil.LooksLikeHost(text) && conn.HostnameTarget(ctx, text) != "" {
 		return text, nil
 	}
 
-	target, err := g.ResolveTarget(ctx, text, cli.Kinds{policy.TargetEndpoint, policy.TargetAddress})
+	target, err := g.ResolveTarget(ctx, text, cmdutil.Kinds{policy.TargetEndpoint, policy.TargetAddress})
 	switch address, isAddress := strings.CutPrefix(target, "address/"); {
 	case isAddress:
 		return address, nil
-	case err != nil && cli.LooksLikeHost(text) && !errors.Is(err, cli.ErrAmbiguous):
+	case err != nil && cmdutil.LooksLikeHost(text) && !errors.Is(err, cmdutil.ErrAmbiguous):
 		return text, nil
 	case err != nil:
 		return "", err
 	}
 
-	list, _, err := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, nil)))
+	list, _, err := cmdutil.Decode[api.ServerList](cmdutil.ReadResponse(conn.ListServers(ctx, nil)))
 	if err != nil {
 		return "", err
 	}
@@ -177,7 +177,7 @@ func resolveServer(ctx context.Context, g *cli.GlobalFlags, text string) (string
 
 // resolveServerToEdit is like resolveServer, but refuses POOL/NAME if the edit would reach further entries, which the
 // user has not named.
-func resolveServerToEdit(ctx context.Context, g *cli.GlobalFlags, text string) (string, error) {
+func resolveServerToEdit(ctx context.Context, g *cmdutil.GlobalFlags, text string) (string, error) {
 	address, err := resolveServer(ctx, g, text)
 	if err != nil || !strings.Contains(text, "/") || policy.TargetKind(text) == policy.TargetAddress {
 		return address, err
@@ -190,21 +190,21 @@ func resolveServerToEdit(ctx context.Context, g *cli.GlobalFlags, text string) (
 
 	ids, err := conn.EndpointsAt(ctx, "address/"+address)
 	if len(ids) > 1 {
-		return "", fmt.Errorf("%s has the address %s, which would change all of %s; give that address instead, with --service for only one service", text, address, cli.ShortList(ids))
+		return "", fmt.Errorf("%s has the address %s, which would change all of %s; give that address instead, with --service for only one service", text, address, cmdutil.ShortList(ids))
 	}
 	return address, err
 }
 
 // serverAddresses lists the servers, for completion.
-func serverAddresses(ctx context.Context, conn *cli.Connection) (addresses []string) {
-	list, _, _ := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, nil)))
+func serverAddresses(ctx context.Context, conn *cmdutil.Connection) (addresses []string) {
+	list, _, _ := cmdutil.Decode[api.ServerList](cmdutil.ReadResponse(conn.ListServers(ctx, nil)))
 	for _, s := range list.Items {
 		addresses = append(addresses, s.Address)
 	}
 	return addresses
 }
 
-func serverAddCommand(g *cli.GlobalFlags) *cobra.Command {
+func serverAddCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	e := &serviceEdit{outline: api.EditOutline{Action: "addServer"}}
 	var places []string
 	c := &cobra.Command{
@@ -248,7 +248,7 @@ a steering tree with weighted, geo or nested branches that gains a region.`,
 	return c
 }
 
-func serverReplaceCommand(g *cli.GlobalFlags) *cobra.Command {
+func serverReplaceCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	e := &serviceEdit{outline: api.EditOutline{Action: "replaceServer"}}
 	c := &cobra.Command{
 		Use:   "replace OLD NEW",
@@ -262,7 +262,7 @@ A drain of the old address does not cover the new one; the command warns of that
 		Example: `  meridian server replace 192.0.2.10 192.0.2.20
   meridian server replace 192.0.2.10 192.0.2.20 --service www.gtm.example.com --dry-run
   meridian server replace 192.0.2.10+2001:db8::10 192.0.2.20+2001:db8::20`,
-		ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, serverAddresses),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if len(args) != 2 {
 				return errors.New("give the old and the new address, as in: meridian server replace 192.0.2.10 192.0.2.20")
@@ -282,7 +282,7 @@ A drain of the old address does not cover the new one; the command warns of that
 	return c
 }
 
-func serverRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
+func serverRemoveCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	e := &serviceEdit{outline: api.EditOutline{Action: "removeServer"}, deletes: true}
 	c := &cobra.Command{
 		Use:   "remove ADDRESS",
@@ -293,8 +293,8 @@ which clients move, asks you to confirm, and says how long the server must keep 
 The last server of a region takes its pool along. That of a service cannot be removed; use
 meridian service delete. To take a server out only for a while, use meridian drain ADDRESS.`,
 		Example:           "  meridian server remove 192.0.2.11\n  meridian server remove 192.0.2.11 --service www.gtm.example.com --yes",
-		Args:              cli.ExactlyOneArg("ADDRESS", "from meridian server list"),
-		ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
+		Args:              cmdutil.ExactlyOneArg("ADDRESS", "from meridian server list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, serverAddresses),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if e.outline.Address, err = resolveServerToEdit(cmd.Context(), g, args[0]); err != nil {
 				return err

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -17,7 +17,7 @@ import (
 const maxHealthPools = 5
 
 // getServerHealth prints the server with an address, and its probes in each pool. Programs get its endpoints' health.
-func getServerHealth(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, address string) error {
+func getServerHealth(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, address string) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	servers, err := conn.ServersAt(ctx, address)
 	if err != nil {
@@ -34,7 +34,7 @@ func getServerHealth(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 	var failing, working []api.EndpointHealth
 	for _, server := range servers.Items {
 		host, _, _ := strings.Cut(server.Address, "+")
-		found, _, err := cli.Decode[api.HealthList](cli.ReadResponse(
+		found, _, err := cmdutil.Decode[api.HealthList](cmdutil.ReadResponse(
 			conn.ListHealth(ctx, &api.ListHealthParams{Q: host})))
 		if err != nil {
 			return err
@@ -58,7 +58,7 @@ func getServerHealth(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 
 	printServers(out, servers.Items)
 	for _, listed := range all[:min(len(all), maxHealthPools)] {
-		h, _, err := cli.Decode[api.EndpointHealth](cli.ReadResponse(conn.GetHealth(ctx, policy.EndpointPath(listed.Endpoint))))
+		h, _, err := cmdutil.Decode[api.EndpointHealth](cmdutil.ReadResponse(conn.GetHealth(ctx, policy.EndpointPath(listed.Endpoint))))
 		if err != nil {
 			return err
 		}
@@ -66,7 +66,7 @@ func getServerHealth(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 	}
 
 	if more := len(all) - maxHealthPools; more > 0 {
-		fmt.Fprintf(out, "\nand %s (-o json lists them)\n", cli.CountText(more, "more pool"))
+		fmt.Fprintf(out, "\nand %s (-o json lists them)\n", cmdutil.CountText(more, "more pool"))
 	}
 	return nil
 }
@@ -78,7 +78,7 @@ func printPoolProbes(w io.Writer, h api.EndpointHealth) {
 	}
 
 	for _, c := range h.Checks {
-		fmt.Fprintf(w, "\nPool %s, monitor %s: %s\n", h.Pool, c.Monitor, cli.ColourStatus(w, string(c.Verdict.Status)))
+		fmt.Fprintf(w, "\nPool %s, monitor %s: %s\n", h.Pool, c.Monitor, cmdutil.ColourStatus(w, string(c.Verdict.Status)))
 		printHoldReason(w, h.Endpoint, c.Verdict)
 		printVantageReports(w, c)
 		printLatestError(w, c)

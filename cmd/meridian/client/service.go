@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -22,7 +22,7 @@ const (
 	placeUsage = "a region's airport code, cloud region, city (\"Portland, OR\") or LAT,LON, as `REGION=PLACE`"
 )
 
-func serviceCommand(g *cli.GlobalFlags) *cobra.Command {
+func serviceCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "service",
 		Short: "Create, list, update and delete the names that fail over",
@@ -45,7 +45,7 @@ type serviceOptions struct {
 	noProbe, yes    bool
 }
 
-func serviceCreateCommand(g *cli.GlobalFlags) *cobra.Command {
+func serviceCreateCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	o := &serviceOptions{}
 	c := &cobra.Command{
 		Use:   "create NAME --check URL --server REGION=ADDRESS...",
@@ -74,7 +74,7 @@ is a cloud region, an airport code or a city, or else from its server's address.
       --server us-east=192.0.2.10 --server eu-central=198.51.100.10
   meridian service create mq.gtm.example.com --check tcp://:5672 --failover \
       --server main=192.0.2.20,192.0.2.21 --server spare=198.51.100.20 --dry-run > mq.yaml`,
-		Args: cli.ExactlyOneArg("NAME", "such as www.gtm.example.com"), ValidArgsFunction: cobra.NoFileCompletions,
+		Args: cmdutil.ExactlyOneArg("NAME", "such as www.gtm.example.com"), ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.outline.Name = args[0]
 			if err := o.parseFlags(); err != nil {
@@ -93,9 +93,9 @@ is a cloud region, an airport code or a city, or else from its server's address.
 	f.BoolVar(&o.outline.ReplaceRecords, "replace-records", false, "take the place of the zone's records at this name")
 	f.BoolVar(&o.noProbe, "no-probe", false, "create the service without probing its servers first")
 	f.Bool("dry-run", false, "print the objects as a document for apply, without probing or changing anything")
-	cli.AddYesFlag(c, &o.yes)
-	cli.AddReasonFlag(c, g)
-	cli.AddOverrideFlag(c, g)
+	cmdutil.AddYesFlag(c, &o.yes)
+	cmdutil.AddReasonFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 	return c
 }
 
@@ -141,26 +141,26 @@ func parseServers(what string, texts, places []string) (servers []api.ServerOutl
 }
 
 // create has the node build the objects, probes the servers, and applies the change.
-func (o *serviceOptions) create(cmd *cobra.Command, g *cli.GlobalFlags) error {
+func (o *serviceOptions) create(cmd *cobra.Command, g *cmdutil.GlobalFlags) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	s, r, err := cli.Decode[api.ServiceSuggestion](cli.ReadResponse(conn.SuggestService(ctx, o.outline)))
+	s, r, err := cmdutil.Decode[api.ServiceSuggestion](cmdutil.ReadResponse(conn.SuggestService(ctx, o.outline)))
 	if err != nil {
-		return cli.WithFlagNames(err)
+		return cmdutil.WithFlagNames(err)
 	}
 
-	c, err := cli.PlanCreation(ctx, g, conn, r, "service "+s.Name)
+	c, err := cmdutil.PlanCreation(ctx, g, conn, r, "service "+s.Name)
 	if err != nil {
 		return err
 	}
 
 	warnings := slices.Concat(s.Warnings, c.Plan.Warnings)
 	if g.DryRun {
-		cli.NoteDryRun(cmd, warnings)
+		cmdutil.NoteDryRun(cmd, warnings)
 		if hint := o.applyHint(s.Zone); hint != "" {
 			fmt.Fprintln(cmd.ErrOrStderr(), hint)
 			s.Notes = append(s.Notes, hint)
@@ -170,7 +170,7 @@ func (o *serviceOptions) create(cmd *cobra.Command, g *cli.GlobalFlags) error {
 
 	progress := g.ProgressOutput(cmd)
 	fmt.Fprintln(progress, strings.Join(s.Notes, "\n"))
-	cli.PrintWarnings(progress, warnings)
+	cmdutil.PrintWarnings(progress, warnings)
 	if !o.noProbe {
 		if err := c.Probe(ctx, progress, "created", "Correct --check or --server. If no clients use this name yet, you can pass --no-probe"); err != nil {
 			return err
@@ -178,16 +178,16 @@ func (o *serviceOptions) create(cmd *cobra.Command, g *cli.GlobalFlags) error {
 	}
 
 	// A new zone affects nobody until it is delegated, so a script need not confirm it.
-	if s.Zone != nil && o.outline.Zone == "" && cli.IsTerminal(cmd.InOrStdin()) {
+	if s.Zone != nil && o.outline.Zone == "" && cmdutil.IsTerminal(cmd.InOrStdin()) {
 		offer := fmt.Sprintf("No zone contains %s, so this also creates zone %s, served by your nodes.", s.Name, s.Zone.Name)
-		if err := cli.Confirm(cmd, o.yes, offer); err != nil {
+		if err := cmdutil.Confirm(cmd, o.yes, offer); err != nil {
 			return err
 		}
 	}
 
 	next := "Check the servers with: meridian status"
 	if s.Zone != nil {
-		next = cli.DelegationHint(s.Zone.Name)
+		next = cmdutil.DelegationHint(s.Zone.Name)
 	}
 	if err := c.Apply(cmd, g, s.Steps, next); err != nil {
 		return err
@@ -204,7 +204,7 @@ const verdictWait = 8 * time.Second
 
 // awaitVerdicts waits until the servers of the pools that edits have added are no longer of unknown health, since a
 // trial of their checks gives them no verdict. It gives up silently, because status then says what is missing.
-func awaitVerdicts(ctx context.Context, conn *cli.Connection, edits []api.Edit) {
+func awaitVerdicts(ctx context.Context, conn *cmdutil.Connection, edits []api.Edit) {
 	var pools []string
 	for _, e := range edits {
 		if addsPool(e) {
@@ -217,7 +217,7 @@ func awaitVerdicts(ctx context.Context, conn *cli.Connection, edits []api.Edit) 
 
 	unknown := func(h api.EndpointHealth) bool { return h.Measured == "unknown" }
 	for len(pools) > 0 {
-		health, _, err := cli.Decode[api.HealthList](cli.ReadResponse(conn.ListHealth(ctx, &api.ListHealthParams{Pool: strings.Join(pools, ",")})))
+		health, _, err := cmdutil.Decode[api.HealthList](cmdutil.ReadResponse(conn.ListHealth(ctx, &api.ListHealthParams{Pool: strings.Join(pools, ",")})))
 		if err != nil || !slices.ContainsFunc(health.Items, unknown) {
 			return
 		}
@@ -242,7 +242,7 @@ func (o *serviceOptions) applyHint(newZone *api.ZoneSuggestion) string {
 }
 
 // printServiceDocument prints a suggestion's objects for apply. In YAML, comments hold the rest.
-func printServiceDocument(w io.Writer, g *cli.GlobalFlags, s api.ServiceSuggestion, objects json.RawMessage) error {
+func printServiceDocument(w io.Writer, g *cmdutil.GlobalFlags, s api.ServiceSuggestion, objects json.RawMessage) error {
 	if g.Output == "json" {
 		_, err := g.PrintStructuredValue(w, objects)
 		return err
@@ -255,7 +255,7 @@ func printServiceDocument(w io.Writer, g *cli.GlobalFlags, s api.ServiceSuggesti
 
 	var header strings.Builder
 	fmt.Fprintln(&header, strings.Join(s.Notes, "\n"))
-	cli.PrintProviderSteps(&header, s.Steps)
+	cmdutil.PrintProviderSteps(&header, s.Steps)
 	for line := range strings.Lines(header.String()) {
 		fmt.Fprintln(w, strings.TrimSpace("# "+line))
 	}

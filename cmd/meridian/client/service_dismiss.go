@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
-func serviceDismissCommand(g *cli.GlobalFlags) *cobra.Command {
-	var dryRun *cli.DryRunner
+func serviceDismissCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "dismiss NAME",
 		Short: "Dismiss the warning that a host or zone leads elsewhere",
@@ -20,7 +20,7 @@ purpose. It then raises nothing until it has led to Meridian again.
 
 Requires the operator role without scopes.`,
 		Example:           `  meridian service dismiss www.example.com --reason "moved to the CDN"`,
-		Args:              cli.ExactlyOneArg("NAME", "the host or zone from meridian status"),
+		Args:              cmdutil.ExactlyOneArg("NAME", "the host or zone from meridian status"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
@@ -33,13 +33,13 @@ Requires the operator role without scopes.`,
 				return err
 			}
 
-			return cli.SendWrite(cmd, g, send, "Dismissed the warning about "+args[0]+".", func(out io.Writer) {
-				cli.PrintNoUndo(out, "the name is watched again once it leads to Meridian")
+			return cmdutil.SendWrite(cmd, g, send, "Dismissed the warning about "+args[0]+".", func(out io.Writer) {
+				cmdutil.PrintNoUndo(out, "the name is watched again once it leads to Meridian")
 			})
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -25,11 +25,11 @@ type serviceEdit struct {
 	deletes             bool // it needs confirmation, and no probes
 	noProbe, yes, draft bool
 
-	cli.SuggestedBatch
+	cmdutil.SuggestedBatch
 	shown *api.EditSuggestion // without its changes
 }
 
-func (e *serviceEdit) addFlags(c *cobra.Command, g *cli.GlobalFlags) {
+func (e *serviceEdit) addFlags(c *cobra.Command, g *cmdutil.GlobalFlags) {
 	f := c.Flags()
 	if !e.deletes {
 		f.BoolVar(&e.noProbe, "no-probe", false, "skip the probes; a server that does not work may then get clients")
@@ -38,18 +38,18 @@ func (e *serviceEdit) addFlags(c *cobra.Command, g *cli.GlobalFlags) {
 	f.Bool("dry-run", false, "show the change and which clients would move, without probing or changing anything")
 	f.BoolVar(&e.outline.Force, "force", false, "go ahead even if another tool manages an object, or a refusal asks for it")
 	f.BoolVar(&e.draft, "draft", false, "propose the change as a draft for review, instead of making it")
-	cli.AddYesFlag(c, &e.yes)
-	cli.AddReasonFlag(c, g)
-	cli.AddOverrideFlag(c, g)
+	cmdutil.AddYesFlag(c, &e.yes)
+	cmdutil.AddReasonFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 }
 
-func (e *serviceEdit) addServiceFlag(c *cobra.Command, g *cli.GlobalFlags, usage string) {
+func (e *serviceEdit) addServiceFlag(c *cobra.Command, g *cmdutil.GlobalFlags, usage string) {
 	c.Flags().StringSliceVar(&e.outline.Services, "service", nil, usage)
 	_ = c.RegisterFlagCompletionFunc("service", completeEach(g, kindNames("services")))
 }
 
 // run previews the edit, probes its servers, and makes or proposes the change.
-func (e *serviceEdit) run(cmd *cobra.Command, g *cli.GlobalFlags) (err error) {
+func (e *serviceEdit) run(cmd *cobra.Command, g *cmdutil.GlobalFlags) (err error) {
 	if cmd.Flags().Changed("service") && len(e.outline.Services) == 0 { // an unset variable must not mean every service
 		return errors.New("--service is empty; give a service's name")
 	}
@@ -66,7 +66,7 @@ func (e *serviceEdit) run(cmd *cobra.Command, g *cli.GlobalFlags) (err error) {
 
 	if e.isEmpty() {
 		e.printNotes(progress)
-		cli.PrintWarnings(progress, e.shown.Warnings)
+		cmdutil.PrintWarnings(progress, e.shown.Warnings)
 		return e.finish(out, g, "No changes.")
 	}
 
@@ -74,7 +74,7 @@ func (e *serviceEdit) run(cmd *cobra.Command, g *cli.GlobalFlags) (err error) {
 		return err
 	}
 
-	review := cli.WarningsWithCode(message.NeedsReview, e.Plan)
+	review := cmdutil.WarningsWithCode(message.NeedsReview, e.Plan)
 	if len(review) > 0 && !e.draft && !g.DryRun {
 		return fmt.Errorf("%s\nTo do that, repeat this command with --draft", review[0])
 	}
@@ -94,8 +94,8 @@ func (e *serviceEdit) run(cmd *cobra.Command, g *cli.GlobalFlags) (err error) {
 		}
 	}
 
-	if !e.draft && (e.deletes || (len(e.shown.Warnings) > 0 && cli.IsTerminal(cmd.InOrStdin()))) {
-		if err := cli.Confirm(cmd, e.yes, "The change: "+e.shown.Summary+"."); err != nil {
+	if !e.draft && (e.deletes || (len(e.shown.Warnings) > 0 && cmdutil.IsTerminal(cmd.InOrStdin()))) {
+		if err := cmdutil.Confirm(cmd, e.yes, "The change: "+e.shown.Summary+"."); err != nil {
 			return err
 		}
 	}
@@ -105,7 +105,7 @@ func (e *serviceEdit) run(cmd *cobra.Command, g *cli.GlobalFlags) (err error) {
 		return err
 	}
 	if e.draft {
-		return cli.SendDraft(cmd, g, &cli.DryRunner{}, "", map[string]any{"title": cmp.Or(g.Reason, e.shown.Summary), "changes": e.Fields["changes"]})
+		return cmdutil.SendDraft(cmd, g, &cmdutil.DryRunner{}, "", map[string]any{"title": cmp.Or(g.Reason, e.shown.Summary), "changes": e.Fields["changes"]})
 	}
 	return e.apply(ctx, out, g)
 }
@@ -133,14 +133,14 @@ func addsPool(e api.Edit) bool {
 func movesAtOnce(e api.Effect) bool { return e.AtFirst == nil || e.AtFirst.Moved > 0 }
 
 // build asks the node for the change. After the first time, it fails unless the node describes it as it did then.
-func (e *serviceEdit) build(ctx context.Context, g *cli.GlobalFlags) error {
-	s, r, err := cli.Decode[api.EditSuggestion](cli.ReadResponse(e.Conn.SuggestEdit(ctx, e.outline)))
+func (e *serviceEdit) build(ctx context.Context, g *cmdutil.GlobalFlags) error {
+	s, r, err := cmdutil.Decode[api.EditSuggestion](cmdutil.ReadResponse(e.Conn.SuggestEdit(ctx, e.outline)))
 	if err != nil {
-		flags := map[string]string{"check": "--check", "place": cli.OutlineFlags["place"], "pool": "--pool", "failover": "--failover"}
+		flags := map[string]string{"check": "--check", "place": cmdutil.OutlineFlags["place"], "pool": "--pool", "failover": "--failover"}
 		if len(e.outline.Services) == 0 {
 			flags["services"] = "--service"
 		}
-		return cli.WithFlags(err, flags)
+		return cmdutil.WithFlags(err, flags)
 	}
 
 	s.Changes = nil
@@ -160,7 +160,7 @@ func (e *serviceEdit) isEmpty() bool { return string(e.Fields["changes"]) == "[]
 // describe prints the notes of the edit, and then its plan with the warnings of both.
 func (e *serviceEdit) describe(w io.Writer) {
 	plan := e.Plan
-	said := slices.Concat(e.shown.Warnings, cli.WarningsWithCode(message.OwnedChanged, plan)) // the edit has named the owners
+	said := slices.Concat(e.shown.Warnings, cmdutil.WarningsWithCode(message.OwnedChanged, plan)) // the edit has named the owners
 	planned := slices.DeleteFunc(slices.Clone(plan.Warnings), func(w string) bool { return slices.Contains(said, w) })
 	plan.Warnings = slices.Concat(e.shown.Warnings, planned)
 
@@ -173,7 +173,7 @@ func (e *serviceEdit) describe(w io.Writer) {
 	if len(e.shown.Notes) > 0 && len(plan.Warnings) == 0 {
 		fmt.Fprintln(w)
 	}
-	cli.PrintEffectsAndChanges(w, plan)
+	cmdutil.PrintEffectsAndChanges(w, plan)
 }
 
 func (e *serviceEdit) printNotes(w io.Writer) {
@@ -183,7 +183,7 @@ func (e *serviceEdit) printNotes(w io.Writer) {
 }
 
 // finish prints the outcome of a run that changes nothing.
-func (e *serviceEdit) finish(w io.Writer, g *cli.GlobalFlags, text string) error {
+func (e *serviceEdit) finish(w io.Writer, g *cmdutil.GlobalFlags, text string) error {
 	done, err := g.PrintStructuredValue(w, e.Fields)
 	if !done && err == nil {
 		fmt.Fprintln(w, text)
@@ -192,7 +192,7 @@ func (e *serviceEdit) finish(w io.Writer, g *cli.GlobalFlags, text string) error
 }
 
 // apply makes the change, and prints its result.
-func (e *serviceEdit) apply(ctx context.Context, w io.Writer, g *cli.GlobalFlags) error {
+func (e *serviceEdit) apply(ctx context.Context, w io.Writer, g *cmdutil.GlobalFlags) error {
 	result, err := e.Commit(ctx)
 	if err != nil {
 		return err
@@ -201,8 +201,8 @@ func (e *serviceEdit) apply(ctx context.Context, w io.Writer, g *cli.GlobalFlags
 		return err
 	}
 
-	fmt.Fprintf(w, "Applied %s as revision %d.\n", cli.ChangeCountText(e.Plan), result.Revision)
+	fmt.Fprintf(w, "Applied %s as revision %d.\n", cmdutil.ChangeCountText(e.Plan), result.Revision)
 	g.PrintWriteStatus(w, result.Nodes, result.Unpublished, result.Warnings)
-	cli.PrintUndo(w, "undo", strconv.FormatUint(result.Revision, 10))
+	cmdutil.PrintUndo(w, "undo", strconv.FormatUint(result.Revision, 10))
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -32,32 +32,32 @@ func TestCreateCommands(t *testing.T) {
 	}
 
 	const create = "service create --no-probe --check https://www.example.org/healthz --server us-east=192.0.2.10 "
-	run(create+"web.gtm.example.org --server 192.0.2.11", cli.ExitError, "has no region")
-	run(create+"web.gtm.example.org --place dc2=FRA", cli.ExitError, "must name the region of a --server")
-	run(create+"web.gtm.example.org --server dc2=10.0.0.1", cli.ExitError, "--place REGION=PLACE: neither its name")
-	run(create+"web.gtm.example.org --server dc2=10.0.0.1,10.0.0.2 --place dc2=FRA", cli.ExitOK,
+	run(create+"web.gtm.example.org --server 192.0.2.11", cmdutil.ExitError, "has no region")
+	run(create+"web.gtm.example.org --place dc2=FRA", cmdutil.ExitError, "must name the region of a --server")
+	run(create+"web.gtm.example.org --server dc2=10.0.0.1", cmdutil.ExitError, "--place REGION=PLACE: neither its name")
+	run(create+"web.gtm.example.org --server dc2=10.0.0.1,10.0.0.2 --place dc2=FRA", cmdutil.ExitOK,
 		"Region us-east exists already", "Region dc2 is near Frankfurt", "An automatic failover takes up to about 41s for new connections",
 		"until one side closes them; see /docs/start/prepare",
 		"+ monitor/web-2\n", "gtm.example.org. 3600 NS ns3.gtm.example.org.", "ns3.gtm.example.org. 3600 A 192.0.2.3",
 		"www.example.org. 60 CNAME web.gtm.example.org.")
-	run(create+"a.new.example.org --dry-run -o json", cli.ExitOK, "meridian zone create new.example.org")
+	run(create+"a.new.example.org --dry-run -o json", cmdutil.ExitOK, "meridian zone create new.example.org")
 	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1",
-		cli.ExitOK, "only one server has an IPv4 address")
+		cmdutil.ExitOK, "only one server has an IPv4 address")
 	run(create+"v6.gtm.example.org --dry-run --server fra=192.0.2.11,2001:db8::1",
-		cli.ExitOK, "families: independent\n",
+		cmdutil.ExitOK, "families: independent\n",
 		"write 192.0.2.11+2001:db8::1, so that one drain")
-	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1+192.0.2.11", cli.ExitOK,
+	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1+192.0.2.11", cmdutil.ExitOK,
 		"addresses: [192.0.2.11, ", "lastResort: responsive")
-	run(create+"v6.gtm.example.org --server fra=192.0.2.11+lb.example.net", cli.ExitError, `"lb.example.net" is not an IP address`)
-	run(create+"v6.gtm.example.org --server fra=2001:db8::1+192.0.2.10", cli.ExitError, "192.0.2.10 is listed twice")
-	run(create+"gtm.example.org --dry-run --server fra=ns1.gtm.example.org", cli.ExitOK, "resolve: flatten", "families: independent\n")
-	run(create+"WEB.gtm.example.org.", cli.ExitError, "taken by service web.gtm.example.org")
+	run(create+"v6.gtm.example.org --server fra=192.0.2.11+lb.example.net", cmdutil.ExitError, `"lb.example.net" is not an IP address`)
+	run(create+"v6.gtm.example.org --server fra=2001:db8::1+192.0.2.10", cmdutil.ExitError, "192.0.2.10 is listed twice")
+	run(create+"gtm.example.org --dry-run --server fra=ns1.gtm.example.org", cmdutil.ExitOK, "resolve: flatten", "families: independent\n")
+	run(create+"WEB.gtm.example.org.", cmdutil.ExitError, "taken by service web.gtm.example.org")
 
-	run("zone add gtm.example.org a.old.gtm.example.org 60 A 192.0.2.7", cli.ExitOK, "revision")
-	run("zone create old.gtm.example.org", cli.ExitError, "a.old.gtm.example.org", "--yes")
-	run(create+"a.old.gtm.example.org", cli.ExitError, "--replace-records")
-	run(create+"a.old.gtm.example.org --replace-records", cli.ExitOK, "not delegated yet", "ns2.gtm.example.org. 3600 A 192.0.2.2")
-	run("zone create gtm.example.org", cli.ExitError, "exists already")
+	run("zone add gtm.example.org a.old.gtm.example.org 60 A 192.0.2.7", cmdutil.ExitOK, "revision")
+	run("zone create old.gtm.example.org", cmdutil.ExitError, "a.old.gtm.example.org", "--yes")
+	run(create+"a.old.gtm.example.org", cmdutil.ExitError, "--replace-records")
+	run(create+"a.old.gtm.example.org --replace-records", cmdutil.ExitOK, "not delegated yet", "ns2.gtm.example.org. 3600 A 192.0.2.2")
+	run("zone create gtm.example.org", cmdutil.ExitError, "exists already")
 }
 
 func TestServiceCreateWaitsForVerdicts(t *testing.T) {
@@ -105,7 +105,7 @@ func TestCertificateAdvice(t *testing.T) {
 		{create + "https://www.example.org/", "switch to the DNS challenge", "_acme-challenge"},
 	} {
 		out, code := runLine(t, s.URL, step.line, "")
-		if code != cli.ExitOK || !strings.Contains(out, step.want) || strings.Contains(out, step.unwanted) {
+		if code != cmdutil.ExitOK || !strings.Contains(out, step.want) || strings.Contains(out, step.unwanted) {
 			t.Errorf("meridian %s: want %q and not %q, got exit code %d:\n%s", step.line, step.want, step.unwanted, code, out)
 		}
 	}

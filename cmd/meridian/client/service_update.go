@@ -6,12 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func serviceListCommand(g *cli.GlobalFlags) *cobra.Command {
+func serviceListCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the services with their health",
@@ -24,7 +24,7 @@ func serviceListCommand(g *cli.GlobalFlags) *cobra.Command {
 	}
 }
 
-func serviceUpdateCommand(g *cli.GlobalFlags) *cobra.Command {
+func serviceUpdateCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	e := &serviceEdit{outline: api.EditOutline{Action: "updateService"}}
 	var ttl string
 	c := &cobra.Command{
@@ -66,7 +66,7 @@ To see the current settings, use meridian service list and meridian get monitors
 	return c
 }
 
-func serviceDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
+func serviceDeleteCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	e := &serviceEdit{outline: api.EditOutline{Action: "deleteService"}, deletes: true}
 	c := &cobra.Command{
 		Use:   "delete NAME...",

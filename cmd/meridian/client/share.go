@@ -7,12 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // shareCommand returns meridian share, which limits a target to a percentage of its usual clients.
-func shareCommand(g *cli.GlobalFlags) *cobra.Command {
+func shareCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	f := &controlFlags{body: api.ControlRequest{Action: "share"}}
 	c := &cobra.Command{
 		Use:   "share TARGET PERCENT --reason TEXT",
@@ -35,7 +35,7 @@ A service cannot be the target, because its clients have nowhere else to go.`,
 			}
 			return nil
 		},
-		ValidArgsFunction: cli.CompleteArgs(g, cli.TargetNames),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.TargetNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			percent, err := strconv.Atoi(strings.TrimSuffix(args[1], "%"))
 			if err != nil || percent < 0 || percent > 100 {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -22,8 +22,8 @@ const (
 // statusClockValues matches the parts of a status that change only because time passes.
 var statusClockValues = regexp.MustCompile(`\d+ (second|minute|hour|day)s?|"?\b(at|index)"?: .*`)
 
-func statusCommand(g *cli.GlobalFlags) *cobra.Command {
-	var w *cli.Watcher
+func statusCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var w *cmdutil.Watcher
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show whether users are all right, and what to do if not",
@@ -50,27 +50,27 @@ Exit codes:
 			return w.Run(cmd, g, func() error {
 				ok, err := runStatus(cmd, g)
 				if err == nil && !ok && w.Every == "" {
-					return cli.ErrFound
+					return cmdutil.ErrFound
 				}
 				return err
 			})
 		},
 	}
 
-	w = cli.AddWatchFlag(c)
+	w = cmdutil.AddWatchFlag(c)
 	w.Volatile = statusClockValues
 	return c
 }
 
 // runStatus prints the status, and reports whether users are all right.
-func runStatus(cmd *cobra.Command, g *cli.GlobalFlags) (ok bool, err error) {
+func runStatus(cmd *cobra.Command, g *cmdutil.GlobalFlags) (ok bool, err error) {
 	conn, err := g.Connect()
 	if err != nil {
 		return false, err
 	}
 
 	res, err := conn.GetStatus(cmd.Context(), nil)
-	report, r, err := cli.Decode[api.StatusReport](cli.ReadResponse(res, err))
+	report, r, err := cmdutil.Decode[api.StatusReport](cmdutil.ReadResponse(res, err))
 	if err != nil {
 		return false, err
 	}
@@ -119,9 +119,9 @@ func printStatus(w io.Writer, report api.StatusReport, base string, all bool) {
 		printProblem(w, p, base)
 	}
 	if more := len(report.Problems) - len(problems) + report.MoreProblems; more > 0 && all {
-		fmt.Fprintf(w, "and %s (meridian server list)\n", cli.CountText(more, "more problem"))
+		fmt.Fprintf(w, "and %s (meridian server list)\n", cmdutil.CountText(more, "more problem"))
 	} else if more > 0 {
-		fmt.Fprintf(w, "and %s (meridian status --verbose)\n", cli.CountText(more, "more problem"))
+		fmt.Fprintf(w, "and %s (meridian status --verbose)\n", cmdutil.CountText(more, "more problem"))
 	}
 }
 
@@ -147,7 +147,7 @@ func serviceCountsText(n api.StatusServices) string {
 func printWork(w io.Writer, work []api.StatusWork, more int) {
 	switch {
 	case len(work) == 0 && more > 0:
-		fmt.Fprintf(w, "Running   only %s of servers that are long gone (meridian get drains)\n", cli.CountText(more, "drain"))
+		fmt.Fprintf(w, "Running   only %s of servers that are long gone (meridian get drains)\n", cmdutil.CountText(more, "drain"))
 		return
 	case len(work) == 0:
 		fmt.Fprintln(w, "Running   no drains or drills")
@@ -179,7 +179,7 @@ func printProblem(w io.Writer, p api.StatusProblem, base string) {
 	if p.Cause != "" {
 		line += " (" + p.Cause + ")"
 	}
-	fmt.Fprintf(w, "%s%s%s\n", cli.ColourStatus(w, label), indent[min(len(label), len(indent)-1):], line)
+	fmt.Fprintf(w, "%s%s%s\n", cmdutil.ColourStatus(w, label), indent[min(len(label), len(indent)-1):], line)
 
 	next := p.Next + "."
 	if p.Command != "" {
@@ -194,10 +194,10 @@ func printProblem(w io.Writer, p api.StatusProblem, base string) {
 
 	const maxServices = 3
 	if names := p.Services[:min(len(p.Services), maxServices)]; len(names) > 0 && !strings.HasPrefix(p.Summary, names[0]+" ") {
-		fmt.Fprintf(w, "Affects %s. ", cli.ShortListOf(names, p.ServiceCount))
+		fmt.Fprintf(w, "Affects %s. ", cmdutil.ShortListOf(names, p.ServiceCount))
 	}
 	if !p.Since.IsZero() && p.Control == "" {
-		fmt.Fprintf(w, "Since %s. ", cli.FormatDay(p.Since, "15:04:05Z"))
+		fmt.Fprintf(w, "Since %s. ", cmdutil.FormatDay(p.Since, "15:04:05Z"))
 	}
 
 	if base == "" { // a Unix socket has no URL for a browser

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -80,7 +80,7 @@ func TestColoursOnlyOnTerminals(t *testing.T) {
 
 	sgr := regexp.MustCompile(`\x1b\[3[123]m([a-z-]+)\x1b\[0m`)
 	for _, m := range sgr.FindAllStringSubmatch(coloured, -1) {
-		if cli.ColourStatus(&cli.PageBuffer{Colour: true}, m[1]) == m[1] {
+		if cmdutil.ColourStatus(&cmdutil.PageBuffer{Colour: true}, m[1]) == m[1] {
 			t.Errorf("%q has a colour and is no status", m[1])
 		}
 	}

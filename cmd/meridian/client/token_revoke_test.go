@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -17,7 +17,7 @@ func TestRevokeRefusesAmbiguousName(t *testing.T) {
 	node.SetState(s)
 
 	out, code := runLine(t, apiServer(t, node).URL, "token revoke bootstrap --yes", "")
-	if code != cli.ExitError || !strings.Contains(out, "restored or testtoke") || !strings.Contains(out, "You are using testtoke") {
+	if code != cmdutil.ExitError || !strings.Contains(out, "restored or testtoke") || !strings.Contains(out, "You are using testtoke") {
 		t.Errorf("got exit code %d: %s", code, out)
 	}
 }

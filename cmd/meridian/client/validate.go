@@ -5,12 +5,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
 // checkCommand returns meridian check, which validates a configuration document offline.
-func checkCommand(g *cli.GlobalFlags) *cobra.Command {
+func checkCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use:   "check -f FILE",
@@ -22,7 +22,7 @@ Exits with 2 if the document has errors.`,
 		Example: "  meridian check -f meridian.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			text, err := cli.ReadText(cmd, file)
+			text, err := cmdutil.ReadText(cmd, file)
 			if err != nil {
 				return err
 			}
@@ -35,7 +35,7 @@ Exits with 2 if the document has errors.`,
 				err = document.Locate(text, file, doc.Validate())
 			}
 
-			found := cli.ValidationProblems(err)
+			found := cmdutil.ValidationProblems(err)
 			if err != nil && found == nil {
 				return err
 			}
@@ -48,8 +48,8 @@ Exits with 2 if the document has errors.`,
 				return err
 			}
 
-			fmt.Fprintf(cmd.OutOrStdout(), "%s is valid: %s, %s, %s, %s, %s.\n", file, cli.CountText(len(doc.Regions), "region"), cli.CountText(len(doc.Monitors), "monitor"),
-				cli.CountText(len(doc.Pools), "pool"), cli.CountText(len(doc.Services), "service"), cli.CountText(len(doc.SafetyRules), "safety rule"))
+			fmt.Fprintf(cmd.OutOrStdout(), "%s is valid: %s, %s, %s, %s, %s.\n", file, cmdutil.CountText(len(doc.Regions), "region"), cmdutil.CountText(len(doc.Monitors), "monitor"),
+				cmdutil.CountText(len(doc.Pools), "pool"), cmdutil.CountText(len(doc.Services), "service"), cmdutil.CountText(len(doc.SafetyRules), "safety rule"))
 			return nil
 		},
 	}

@@ -7,12 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-func versionCommand(g *cli.GlobalFlags, version, commit string) *cobra.Command {
+func versionCommand(g *cmdutil.GlobalFlags, version, commit string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Show the version and the source of the built-in geographic data",
@@ -43,7 +43,7 @@ func versionCommand(g *cli.GlobalFlags, version, commit string) *cobra.Command {
 }
 
 // writeVersion prints the version information as JSON or YAML.
-func writeVersion(w io.Writer, g *cli.GlobalFlags, version, commit string) error {
+func writeVersion(w io.Writer, g *cmdutil.GlobalFlags, version, commit string) error {
 	t, err := geo.Embedded()
 	if err != nil {
 		return err

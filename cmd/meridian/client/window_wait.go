@@ -17,7 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -52,12 +52,12 @@ func (wait *drainWait) announce(cmd *cobra.Command, drain api.Control) {
 	case drain.Phase != api.ControlPhaseInForce:
 		what = drain.Id + " to take full effect, and then for " + what
 	case w.State == api.WindowStateIncomplete:
-		what += " (cannot reach " + cli.ShortList(unconfirmedNodes(w)) + ")"
+		what += " (cannot reach " + cmdutil.ShortList(unconfirmedNodes(w)) + ")"
 		limit = cmp.Or(limit, unreachableTimeout(w))
 	case len(drain.Handovers) > 0:
 		what = "a new primary, and then for " + what
 	case w.State == api.WindowStateDraining && !w.ClosesAt.IsZero():
-		what += " at " + cli.FormatTime(w.ClosesAt)
+		what += " at " + cmdutil.FormatTime(w.ClosesAt)
 	}
 
 	if wait.below > 0 {
@@ -66,18 +66,18 @@ func (wait *drainWait) announce(cmd *cobra.Command, drain api.Control) {
 	if wait.requireSafe {
 		what += " so that it is safe to power off"
 	}
-	cli.AnnounceWait(cmd, what, limit)
+	cmdutil.AnnounceWait(cmd, what, limit)
 }
 
 // awaitWindow prints the state of a drain's TTL window until it closes, and until traffic is low enough. It fails if
 // nodes stay unreachable past the timeout, the drain is lifted or loses a server, or the drained servers are still needed.
-func awaitWindow(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, drain api.Control, wait *drainWait) error {
+func awaitWindow(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, drain api.Control, wait *drainWait) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 
 	wait.announce(cmd, drain)
 	out := g.ProgressOutput(cmd)
-	progress := progressLine{w: out, live: cli.IsTerminal(out)}
+	progress := progressLine{w: out, live: cmdutil.IsTerminal(out)}
 	defer progress.end()
 
 	id, skipped := drain.Id, skipList{}
@@ -88,7 +88,7 @@ func awaitWindow(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, d
 		switch {
 		case ctx.Err() != nil:
 			return errors.New("stopped waiting because the command was interrupted; the drain itself is still active (see meridian get drains)")
-		case err != nil && !cli.IsTransient(err):
+		case err != nil && !cmdutil.IsTransient(err):
 			return fmt.Errorf("stopped waiting for %s: %w", id, err)
 		case err != nil:
 			v.Window = api.Window{State: api.WindowStatePublishing}
@@ -131,7 +131,7 @@ func awaitWindow(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, d
 			}
 			return fmt.Errorf("stopped waiting after %v: %s. The drain is still active (meridian get drain %s)", wait.timeout, text, id)
 		case w.State == api.WindowStateIncomplete && wait.timeout == 0 && time.Since(inForce) > unreachableTimeout(w):
-			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. See what they answer with meridian dig NAME. On each that still runs, repeat the drain with --break-glass, or stop it so that resolvers ask the others%s", cli.ShortList(unconfirmedNodes(w)), stopAdvice(w))
+			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. See what they answer with meridian dig NAME. On each that still runs, repeat the drain with --break-glass, or stop it so that resolvers ask the others%s", cmdutil.ShortList(unconfirmedNodes(w)), stopAdvice(w))
 		}
 
 		select {
@@ -173,17 +173,17 @@ func overrideAdvice(v api.Control) string {
 	if len(v.OverriddenBy) == 0 || len(v.Window.StillServed) == 0 {
 		return ""
 	}
-	return "; " + needsAction + " somebody lifts " + cli.ShortList(v.OverriddenBy)
+	return "; " + needsAction + " somebody lifts " + cmdutil.ShortList(v.OverriddenBy)
 }
 
 // pollControl returns a control whose verdict, once the TTL window has closed, is by the threshold in wait.
-func pollControl(ctx context.Context, conn *cli.Connection, id string, wait *drainWait) (api.Control, error) {
-	v, _, err := cli.Decode[api.Control](cli.ReadResponse(conn.GetControl(ctx, id)))
+func pollControl(ctx context.Context, conn *cmdutil.Connection, id string, wait *drainWait) (api.Control, error) {
+	v, _, err := cmdutil.Decode[api.Control](cmdutil.ReadResponse(conn.GetControl(ctx, id)))
 	if err != nil || wait.below == 0 || v.Verdict == nil || v.Window.State != api.WindowStateDrained || (v.Verdict.Below == wait.below && v.Verdict.Floor == wait.floor) {
 		return v, err
 	}
 
-	verdict, _, err := cli.Decode[api.DrainVerdict](cli.ReadResponse(conn.GetVerdict(ctx, id, &api.GetVerdictParams{Below: wait.percentage, Floor: wait.floor})))
+	verdict, _, err := cmdutil.Decode[api.DrainVerdict](cmdutil.ReadResponse(conn.GetVerdict(ctx, id, &api.GetVerdictParams{Below: wait.percentage, Floor: wait.floor})))
 	if err != nil {
 		return api.Control{}, err
 	}
@@ -193,7 +193,7 @@ func pollControl(ctx context.Context, conn *cli.Connection, id string, wait *dra
 }
 
 // printDrainResult prints the remaining traffic of a finished drain, and any reasons not to power its target off yet.
-func printDrainResult(cmd *cobra.Command, g *cli.GlobalFlags, v api.Control, wait *drainWait) {
+func printDrainResult(cmd *cobra.Command, g *cmdutil.GlobalFlags, v api.Control, wait *drainWait) {
 	if g.Output != "table" && wait.below == 0 && v.Tail != nil && !trafficLeft(v, &drainWait{below: tail.SafeShare}) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: not safe to power off:", verdictText(v))
 	} else {
@@ -220,7 +220,7 @@ func windowText(w api.Window, covers *api.Coverage, live bool) string {
 	case api.WindowStateDrained:
 		return "drained: cached answers have expired at every resolver that honours TTLs"
 	case api.WindowStateIncomplete:
-		return "incomplete: " + cli.ShortList(unconfirmedNodes(w)) + " cannot be reached"
+		return "incomplete: " + cmdutil.ShortList(unconfirmedNodes(w)) + " cannot be reached"
 	case api.WindowStateDraining:
 		serves := func(n api.NodeWindow) bool { return len(n.StillServed) > 0 }
 		if len(w.StillServed) > 0 && len(w.Nodes) > 0 && !slices.ContainsFunc(w.Nodes, serves) {
@@ -234,7 +234,7 @@ func windowText(w api.Window, covers *api.Coverage, live bool) string {
 		}
 
 		return fmt.Sprintf("draining: the TTL window closes at %s (largest TTL %d s)",
-			cli.FormatTime(w.ClosesAt), w.MaxTTL)
+			cmdutil.FormatTime(w.ClosesAt), w.MaxTTL)
 	}
 
 	var behind []string
@@ -247,7 +247,7 @@ func windowText(w api.Window, covers *api.Coverage, live bool) string {
 	if len(behind) == 0 {
 		return "publishing"
 	}
-	return "publishing: " + cli.ShortList(behind) + " still pending"
+	return "publishing: " + cmdutil.ShortList(behind) + " still pending"
 }
 
 // coveredServers names the servers of some endpoints of a control. Those that covers does not name keep their IDs.
@@ -302,7 +302,7 @@ func printWindow(w io.Writer, v api.Control) {
 	}
 
 	if len(rows) > 0 {
-		cli.PrintTable(w, []string{"NODE", "PUBLISHED", "TTL", "LAST ANSWER", "CLOSES", "STATE"}, rows)
+		cmdutil.PrintTable(w, []string{"NODE", "PUBLISHED", "TTL", "LAST ANSWER", "CLOSES", "STATE"}, rows)
 	}
 
 	handovers, _ := handoverProgress(v, 0)
@@ -332,7 +332,7 @@ func printEdgeWindows(w io.Writer, v api.Control) {
 
 	line := func(names []string, state string) {
 		if len(names) > 0 {
-			fmt.Fprintf(w, "%s: %s\n", cli.EdgeList(names), state)
+			fmt.Fprintf(w, "%s: %s\n", cmdutil.EdgeList(names), state)
 		}
 	}
 
@@ -346,7 +346,7 @@ func printEdgeWindows(w io.Writer, v api.Control) {
 // windowsKind defines get windows, which lists the endpoints that left the answers and when cached answers expire.
 var windowsKind = resourceKind{
 	name: "windows",
-	list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListWindows(ctx) },
+	list: func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) { return c.ListWindows(ctx) },
 
 	heading: []string{"SERVICE", "ENDPOINT", "CAUSE", "PUBLISHED", "TTL", "LAST ANSWER", "CLOSES"},
 	rows: rowPerItem(func(d api.Departure) []string {
@@ -360,7 +360,7 @@ var windowsKind = resourceKind{
 			published = "unknown"
 		}
 		if awaited := slices.Concat(d.Unconfirmed, policy.SecondaryWindow{Behind: d.AwaitedZones}.Serving()); len(awaited) > 0 {
-			closes = "unknown: not confirmed by " + cli.ShortList(awaited)
+			closes = "unknown: not confirmed by " + cmdutil.ShortList(awaited)
 		}
 
 		var statements []string

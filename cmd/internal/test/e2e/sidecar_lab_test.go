@@ -20,8 +20,8 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/webserver"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 )
 
 // webConfigs has the configuration of each web server. Each answers with its address.

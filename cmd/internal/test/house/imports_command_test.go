@@ -4,7 +4,7 @@ package house
 var commandImports = importRules{
 	"cmd/meridian":                     {"cmd/internal/host", "cmd/internal/host/atomicfile", "raftstore", "policy", "policy/feature", "cmd/internal/host/localadmin", "cmd/meridian/node", "cmd/meridian/client", "cmd/internal/host/logqueue", "cmd/internal/host/memlimit", "cmd/meridian/internal/manual", "docs", "cmd/internal/host/resolver", "cmd/meridian/internal/setup"},
 	"cmd/internal/externaldns":         {"web/api", "policy", "policy/zonefile"},
-	"cmd/meridian/accesslog":           {},
+	"cmd/internal/sidecar/accesslog":   {},
 	"cmd/meridian/dnscheck":            {"policy", "policy/dnskey", "policy/zonefile", "cmd/internal/host/dnsclient"},
 	"cmd/internal/migrate":             {"policy", "policy/document", "policy/zonefile", "policy/geo"},
 	"cmd/terraform-provider-meridian":  {"cmd/internal/tfconfig", "web/api", "policy", "policy/impact", "policy/zonefile"},
@@ -19,15 +19,15 @@ var commandImports = importRules{
 	"cmd/internal/host":                {"cmd/internal/host/atomicfile"},
 	"cmd/internal/host/logqueue":       {},
 	"cmd/meridian/internal/setup":      {"cmd/internal/host/localaddr", "cmd/internal/host/localadmin", "cmd/internal/host/memlimit", "cmd/meridian/node/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/internal/host/atomicfile"},
-	"cmd/meridian/internal/shipper":    {"policy", "cmd/meridian/accesslog"},
+	"cmd/internal/sidecar/shipper":     {"policy", "cmd/internal/sidecar/accesslog"},
 	"cmd/internal/host/localaddr":      {"policy"},
-	"cmd/meridian/internal/webserver":  {"cmd/internal/host/atomicfile", "policy/wording"},
+	"cmd/internal/sidecar/webserver":   {"cmd/internal/host/atomicfile", "policy/wording"},
 	"cmd/meridian/internal/manual":     {},
 	"cmd/internal/host/memlimit":       {},
 	"cmd/meridian/internal/reference":  {"cmd/meridian/node", "policy/alarm", "policy/assess"},
 
 	"cmd/meridian/client": {
-		"cmd/meridian/client/internal/accesscmd", "cmd/meridian/client/internal/cli",
+		"cmd/meridian/client/internal/accesscmd", "cmd/internal/cli/cmdutil",
 		"cmd/meridian/client/internal/clustercmd", "cmd/meridian/client/internal/drillcmd",
 		"cmd/meridian/client/internal/feedcmd", "cmd/meridian/client/internal/sidecarcmd",
 		"cmd/meridian/client/internal/zonecmd", "cmd/internal/externaldns",
@@ -35,44 +35,44 @@ var commandImports = importRules{
 		"policy/document", "policy/geo", "policy/health", "policy/zonefile", "web/api",
 	},
 	"cmd/meridian/client/internal/accesscmd": {
-		"cmd/meridian/client/internal/cli", "policy", "policy/document", "web/api",
+		"cmd/internal/cli/cmdutil", "policy", "policy/document", "web/api",
 	},
-	"cmd/meridian/client/internal/cli": {
+	"cmd/internal/cli/cmdutil": {
 		"cmd/internal/host",
 		"cmd/internal/host/atomicfile", "cmd/internal/host/localadmin", "policy", "policy/capacity",
 		"policy/document", "policy/wording", "web/api",
 	},
 	"cmd/meridian/client/internal/clustercmd": {
 		"cmd/internal/host/localadmin",
-		"cmd/meridian/client/internal/cli", "cmd/internal/host/atomicfile", "policy", "policy/backup", "web/api",
+		"cmd/internal/cli/cmdutil", "cmd/internal/host/atomicfile", "policy", "policy/backup", "web/api",
 	},
 	"cmd/meridian/client/internal/drillcmd": {
-		"cmd/meridian/client/internal/cli", "policy", "policy/drill", "web/api",
+		"cmd/internal/cli/cmdutil", "policy", "policy/drill", "web/api",
 	},
 	"cmd/meridian/client/internal/feedcmd": {
-		"cmd/meridian/client/internal/cli", "cmd/meridian/client/internal/logfeed", "policy", "web/api",
+		"cmd/internal/cli/cmdutil", "cmd/internal/sidecar/logfeed", "policy", "web/api",
 	},
-	"cmd/meridian/client/internal/logfeed": {
-		"cmd/meridian/accesslog", "cmd/meridian/client/internal/cli", "cmd/meridian/client/internal/logproof",
-		"cmd/meridian/internal/shipper", "policy", "web/api",
+	"cmd/internal/sidecar/logfeed": {
+		"cmd/internal/sidecar/accesslog", "cmd/internal/cli/cmdutil", "cmd/internal/sidecar/logproof",
+		"cmd/internal/sidecar/shipper", "policy", "web/api",
 	},
-	"cmd/meridian/client/internal/logproof": {
-		"cmd/meridian/accesslog", "cmd/meridian/client/internal/marker", "cmd/meridian/internal/shipper",
-		"cmd/meridian/internal/webserver", "policy", "web/api",
+	"cmd/internal/sidecar/logproof": {
+		"cmd/internal/sidecar/accesslog", "cmd/internal/sidecar/marker", "cmd/internal/sidecar/shipper",
+		"cmd/internal/sidecar/webserver", "policy", "web/api",
 	},
-	"cmd/meridian/client/internal/marker": {"cmd/meridian/internal/shipper", "cmd/meridian/internal/webserver", "web/api"},
-	"cmd/meridian/client/internal/sidecar": {
-		"cmd/meridian/accesslog", "cmd/meridian/client/internal/cli", "cmd/meridian/client/internal/logfeed",
-		"cmd/meridian/client/internal/logproof", "cmd/meridian/client/internal/marker",
-		"cmd/internal/host/localaddr", "cmd/meridian/internal/webserver", "policy", "web/api",
+	"cmd/internal/sidecar/marker": {"cmd/internal/sidecar/shipper", "cmd/internal/sidecar/webserver", "web/api"},
+	"cmd/internal/sidecar": {
+		"cmd/internal/sidecar/accesslog", "cmd/internal/cli/cmdutil", "cmd/internal/sidecar/logfeed",
+		"cmd/internal/sidecar/logproof", "cmd/internal/sidecar/marker",
+		"cmd/internal/host/localaddr", "cmd/internal/sidecar/webserver", "policy", "web/api",
 	},
 	"cmd/meridian/client/internal/sidecarcmd": {
 		"cmd/internal/host",
-		"cmd/meridian/client/internal/cli", "cmd/meridian/client/internal/logfeed", "cmd/meridian/client/internal/sidecar",
-		"cmd/internal/host/atomicfile", "cmd/meridian/internal/webserver", "policy", "policy/document",
+		"cmd/internal/cli/cmdutil", "cmd/internal/sidecar/logfeed", "cmd/internal/sidecar",
+		"cmd/internal/host/atomicfile", "cmd/internal/sidecar/webserver", "policy", "policy/document",
 	},
 	"cmd/meridian/client/internal/zonecmd": {
-		"cmd/meridian/client/internal/cli", "cmd/meridian/dnscheck", "cmd/internal/host/dnsaddr",
+		"cmd/internal/cli/cmdutil", "cmd/meridian/dnscheck", "cmd/internal/host/dnsaddr",
 		"cmd/internal/host/dnsclient", "cmd/internal/host/typed", "cmd/internal/migrate",
 		"cmd/internal/migrate/zonecompare", "policy", "policy/backup", "policy/keyfile", "policy/zonefile", "web/api",
 	},

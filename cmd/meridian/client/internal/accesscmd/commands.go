@@ -5,11 +5,11 @@ package accesscmd
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
 // Commands returns the package's top-level commands.
-func Commands(g *cli.GlobalFlags) []*cobra.Command {
+func Commands(g *cmdutil.GlobalFlags) []*cobra.Command {
 	return []*cobra.Command{
 		loginCommand(g),
 		logoutCommand(g),

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -24,14 +24,14 @@ unless you pass --revoke-tokens, because pipelines may use them. --dry-run lists
 // leaverFlags are the flags of those commands.
 type leaverFlags struct {
 	revoke, yes bool
-	dryRun      *cli.DryRunner
+	dryRun      *cmdutil.DryRunner
 }
 
-func (f *leaverFlags) add(c *cobra.Command, g *cli.GlobalFlags) {
+func (f *leaverFlags) add(c *cobra.Command, g *cmdutil.GlobalFlags) {
 	c.Flags().BoolVar(&f.revoke, "revoke-tokens", false, "also revoke the tokens that the person created")
-	f.dryRun = cli.AddDryRunFlag(c)
-	cli.AddYesFlag(c, &f.yes)
-	cli.AddReasonFlag(c, g)
+	f.dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddYesFlag(c, &f.yes)
+	cmdutil.AddReasonFlag(c, g)
 }
 
 // A departure is a write that takes away a person's access.
@@ -45,7 +45,7 @@ type departure struct {
 }
 
 // run previews, confirms and sends a departure, and reports what the person leaves behind.
-func (f *leaverFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, d departure) error {
+func (f *leaverFlags) run(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, d departure) error {
 	call := d.plain
 	if call == nil || f.revoke {
 		call = func() (*http.Response, error) {
@@ -55,7 +55,7 @@ func (f *leaverFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Conn
 
 	var held *api.Holdings
 	refresh := func() error {
-		latest, _, err := cli.Decode[api.Holdings](cli.ReadResponse(conn.GetHoldings(cmd.Context(), &api.GetHoldingsParams{Actor: d.actor})))
+		latest, _, err := cmdutil.Decode[api.Holdings](cmdutil.ReadResponse(conn.GetHoldings(cmd.Context(), &api.GetHoldingsParams{Actor: d.actor})))
 		if err == nil {
 			held = &latest
 		}
@@ -78,7 +78,7 @@ func (f *leaverFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Conn
 	}
 
 	if d.remove || f.revoke {
-		if err := cli.Confirm(cmd, f.yes, "This is permanent: "+strings.Join(impact, ";\n  ")+"."); err != nil {
+		if err := cmdutil.Confirm(cmd, f.yes, "This is permanent: "+strings.Join(impact, ";\n  ")+"."); err != nil {
 			return err
 		}
 	}
@@ -86,7 +86,7 @@ func (f *leaverFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Conn
 		return errors.New("their tokens have changed since that list, so nothing was done; repeat the command, or pass --yes")
 	}
 
-	result, _, err := cli.Decode[api.WriteResult](cli.ReadResponse(call()))
+	result, _, err := cmdutil.Decode[api.WriteResult](cmdutil.ReadResponse(call()))
 	if err != nil {
 		return err
 	}
@@ -142,9 +142,9 @@ func (f *leaverFlags) printTokens(out io.Writer, held *api.Holdings) {
 
 	var rows [][]string
 	for _, t := range held.Tokens {
-		rows = append(rows, []string{t.Id, t.Name, string(t.Role), cmp.Or(t.CreatedByName, t.CreatedBy), cli.FormatTimeOrDash(t.ExpiresAt)})
+		rows = append(rows, []string{t.Id, t.Name, string(t.Role), cmp.Or(t.CreatedByName, t.CreatedBy), cmdutil.FormatTimeOrDash(t.ExpiresAt)})
 	}
-	cli.PrintTable(out, []string{"ID", "NAME", "ROLE", "BY", "EXPIRES"}, rows)
+	cmdutil.PrintTable(out, []string{"ID", "NAME", "ROLE", "BY", "EXPIRES"}, rows)
 }
 
 // describeDoubts says what else the person may hold. held is nil if the node cannot tell.
@@ -167,7 +167,7 @@ func describeDoubts(held *api.Holdings) (lines []string) {
 	return lines
 }
 
-func oidcEndAccessCommand(g *cli.GlobalFlags) *cobra.Command {
+func oidcEndAccessCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var flags leaverFlags
 	c := &cobra.Command{
 		Use:   "end-access NAME",
@@ -176,7 +176,7 @@ func oidcEndAccessCommand(g *cli.GlobalFlags) *cobra.Command {
 person at your provider, or they can log in again. NAME is their email address, or
 sub/SUBJECT. For an unknown name, the command only warns.` + leaverHelp,
 		Example: "  meridian oidc end-access anna@example.com --revoke-tokens",
-		Args:    cli.ExactlyOneArg("NAME", "such as anna@example.com"),
+		Args:    cmdutil.ExactlyOneArg("NAME", "such as anna@example.com"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -188,7 +188,9 @@ sub/SUBJECT. For an unknown name, the command only warns.` + leaverHelp,
 				actor:  "oidc/" + name,
 				impact: name + " is logged out everywhere",
 				done:   "Ended the sessions of " + name + ".",
-				undo:   func(out io.Writer) { cli.PrintNoUndo(out, "they can log in again, unless your provider refuses them") },
+				undo: func(out io.Writer) {
+					cmdutil.PrintNoUndo(out, "they can log in again, unless your provider refuses them")
+				},
 			})
 		},
 	}

@@ -11,14 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // approvalPoll is the time between two questions whether a code has been approved.
 const approvalPoll = time.Second
 
-func loginCommand(g *cli.GlobalFlags) *cobra.Command {
+func loginCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "login",
 		Short: "Log in as yourself, by typing a code into the web UI",
@@ -35,7 +35,7 @@ in to, or those of their context. It takes precedence over a context's token, bu
 	}
 }
 
-func logIn(cmd *cobra.Command, g *cli.GlobalFlags) error {
+func logIn(cmd *cobra.Command, g *cmdutil.GlobalFlags) error {
 	ctx, out, prompt := cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr()
 	login, err := g.Login()
 	if err != nil {
@@ -47,8 +47,8 @@ func logIn(cmd *cobra.Command, g *cli.GlobalFlags) error {
 		return err
 	}
 
-	begun, _, err := cli.Decode[api.CLILogin](cli.ReadResponse(conn.BeginCLILogin(ctx)))
-	if cli.IsErrorKind(err, "unauthenticated") { // as for any route that a node does not know
+	begun, _, err := cmdutil.Decode[api.CLILogin](cmdutil.ReadResponse(conn.BeginCLILogin(ctx)))
+	if cmdutil.IsErrorKind(err, "unauthenticated") { // as for any route that a node does not know
 		return errors.New("the node runs an older version that lacks meridian login; upgrade the cluster, or use a token")
 	}
 	if err != nil {
@@ -59,7 +59,7 @@ func logIn(cmd *cobra.Command, g *cli.GlobalFlags) error {
 	fmt.Fprintf(prompt, "In a browser on any machine, open %s\nand type this code within %.0f minutes:\n\n    %s\n\n",
 		codePage(begun, conn.LastAddress()), life.Minutes(), begun.Code)
 
-	session, r, err := cli.Decode[api.Session](awaitApproval(ctx, conn, begun.Secret, life, prompt))
+	session, r, err := cmdutil.Decode[api.Session](awaitApproval(ctx, conn, begun.Secret, life, prompt))
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func logIn(cmd *cobra.Command, g *cli.GlobalFlags) error {
 	}
 
 	rights := strings.Join(append([]string{string(session.Role)}, session.Scopes...), ", ")
-	fmt.Fprintf(out, "Logged in as %s (%s) until %s, or until you are idle for an hour.\n", session.Actor, rights, cli.FormatTimeOrDash(session.ExpiresAt))
+	fmt.Fprintf(out, "Logged in as %s (%s) until %s, or until you are idle for an hour.\n", session.Actor, rights, cmdutil.FormatTimeOrDash(session.ExpiresAt))
 	return nil
 }
 
@@ -95,7 +95,7 @@ func codePage(begun api.CLILogin, node *url.URL) string {
 
 // awaitApproval returns the response with the session that secret becomes. It keeps asking after errors, because any node
 // can answer once the code is approved. It shows each error once.
-func awaitApproval(ctx context.Context, conn *cli.Connection, secret string, life time.Duration, warnings io.Writer) (*cli.Response, error) {
+func awaitApproval(ctx context.Context, conn *cmdutil.Connection, secret string, life time.Duration, warnings io.Writer) (*cmdutil.Response, error) {
 	shown := map[string]bool{}
 	deadline := time.Now().Add(life + 5*approvalPoll) // an approval at the last moment takes time to commit
 	for {
@@ -105,7 +105,7 @@ func awaitApproval(ctx context.Context, conn *cli.Connection, secret string, lif
 			return nil, errors.New("cancelled; no session was saved")
 		}
 
-		r, err := cli.ReadResponse(conn.CollectCLILogin(ctx, api.CLISecret{Secret: secret}))
+		r, err := cmdutil.ReadResponse(conn.CollectCLILogin(ctx, api.CLISecret{Secret: secret}))
 		switch {
 		case err == nil && len(r.Body) > 0:
 			return r, nil
@@ -118,7 +118,7 @@ func awaitApproval(ctx context.Context, conn *cli.Connection, secret string, lif
 	}
 }
 
-func logoutCommand(g *cli.GlobalFlags) *cobra.Command {
+func logoutCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "logout",
 		Short: "End the session from meridian login",
@@ -145,7 +145,7 @@ in. If the cluster cannot end it, the command fails, but still deletes it here.`
 			} else {
 				fmt.Fprintf(out, "You are not logged in to %s.\n", login.Addr())
 			}
-			if hint := cli.SessionsHint(); hint != "" {
+			if hint := cmdutil.SessionsHint(); hint != "" {
 				fmt.Fprintln(out, hint)
 			}
 			return nil

@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
-func oidcCommand(g *cli.GlobalFlags) *cobra.Command {
+func oidcCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "oidc",
 		Short: "Manage single sign-on with OpenID Connect",
@@ -30,14 +30,14 @@ configuration document.`,
 	return c
 }
 
-func oidcShowCommand(g *cli.GlobalFlags) *cobra.Command {
+func oidcShowCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "show",
 		Short:   "Print the OIDC settings in the format that set accepts",
 		Example: "  meridian oidc show > oidc.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.GetOIDC(ctx)
 			}, func(out io.Writer, v json.RawMessage) { fmt.Fprint(out, formatYAML(v)) })
 		},
@@ -56,9 +56,9 @@ func formatYAML(v any) string {
 // oidcLogoutImpact describes the effect of changing the OIDC settings on current sessions.
 const oidcLogoutImpact = "all OIDC users are logged out"
 
-func oidcSetCommand(g *cli.GlobalFlags) *cobra.Command {
+func oidcSetCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var file string
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "set -f FILE",
 		Short: "Configure OIDC login",
@@ -67,7 +67,7 @@ fields. All OIDC users are logged out, because their roles may have changed.`,
 		Example: "  meridian oidc set -f oidc.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			text, err := cli.ReadText(cmd, file)
+			text, err := cmdutil.ReadText(cmd, file)
 			if err != nil {
 				return err
 			}
@@ -101,18 +101,18 @@ fields. All OIDC users are logged out, because their roles may have changed.`,
 			if err != nil {
 				return err
 			}
-			return cli.SendWrite(cmd, g, call, "OIDC login now uses "+to.Issuer+". Existing OIDC sessions have ended.", printUndoHint)
+			return cmdutil.SendWrite(cmd, g, call, "OIDC login now uses "+to.Issuer+". Existing OIDC sessions have ended.", printUndoHint)
 		},
 	}
 
 	c.Flags().StringVarP(&file, "file", "f", "", "settings in YAML or JSON (- for standard input)")
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
-func oidcDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
-	var dryRun *cli.DryRunner
+func oidcDeleteCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var dryRun *cmdutil.DryRunner
 	var yes bool
 	c := &cobra.Command{
 		Use:     "delete",
@@ -135,30 +135,30 @@ func oidcDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := cli.Confirm(cmd, yes, "This takes effect immediately: "+impact+"."); err != nil {
+			if err := cmdutil.Confirm(cmd, yes, "This takes effect immediately: "+impact+"."); err != nil {
 				return err
 			}
-			return cli.SendWrite(cmd, g, call, "Turned off OIDC login.", printUndoHint)
+			return cmdutil.SendWrite(cmd, g, call, "Turned off OIDC login.", printUndoHint)
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddYesFlag(c, &yes)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
 // prepareOIDCUndo reads the current OIDC settings and returns a function that prints how to restore them.
-func prepareOIDCUndo(ctx context.Context, conn *cli.Connection) (func(io.Writer), error) {
-	r, err := cli.ReadResponse(conn.GetOIDC(ctx))
-	if cli.IsErrorKind(err, "not-found") {
-		return func(out io.Writer) { cli.PrintUndo(out, "oidc", "delete") }, nil
+func prepareOIDCUndo(ctx context.Context, conn *cmdutil.Connection) (func(io.Writer), error) {
+	r, err := cmdutil.ReadResponse(conn.GetOIDC(ctx))
+	if cmdutil.IsErrorKind(err, "not-found") {
+		return func(out io.Writer) { cmdutil.PrintUndo(out, "oidc", "delete") }, nil
 	}
 	if err != nil {
 		return nil, err
 	}
 
 	return func(out io.Writer) {
-		cli.PrintNoUndo(out, "save the previous settings below to a file and run meridian oidc set -f FILE\n"+formatYAML(json.RawMessage(r.Body)))
+		cmdutil.PrintNoUndo(out, "save the previous settings below to a file and run meridian oidc set -f FILE\n"+formatYAML(json.RawMessage(r.Body)))
 	}, nil
 }

@@ -16,13 +16,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func notifyAddCommand(g *cli.GlobalFlags) *cobra.Command {
+func notifyAddCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var f receiverFlags
 	var dryRun, noTest bool
 	kinds := receiverKindNames()
@@ -78,15 +78,15 @@ Exits with 2 if the receiver was added but the test failed.`,
 	}
 
 	f.add(c)
-	cli.AddReasonFlag(c, g)
-	cli.AddOverrideFlag(c, g)
+	cmdutil.AddReasonFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "print the receiver as a document for meridian apply, and change nothing")
 	c.Flags().BoolVar(&noTest, "no-test", false, "do not send a test")
 	return c
 }
 
 // printDocument prints the receiver in a form that meridian apply accepts.
-func (r *newReceiver) printDocument(out io.Writer, g *cli.GlobalFlags) error {
+func (r *newReceiver) printDocument(out io.Writer, g *cmdutil.GlobalFlags) error {
 	if done, err := g.PrintStructuredValue(out, r.document()); done || err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (r *newReceiver) printDocument(out io.Writer, g *cli.GlobalFlags) error {
 }
 
 // add reads the secrets, stores them and the receiver, and prints the result.
-func (r *newReceiver) add(cmd *cobra.Command, g *cli.GlobalFlags, test bool) error {
+func (r *newReceiver) add(cmd *cobra.Command, g *cmdutil.GlobalFlags, test bool) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	conn, err := g.Connect()
 	if err != nil {
@@ -143,7 +143,7 @@ func (r *newReceiver) add(cmd *cobra.Command, g *cli.GlobalFlags, test bool) err
 	}
 
 	if failed {
-		return cli.ErrFound
+		return cmdutil.ErrFound
 	}
 	return nil
 }
@@ -164,13 +164,13 @@ func (r *newReceiver) printAdvice(out io.Writer, code int) {
 }
 
 // readSecrets reads the values of the new secrets, unless they could not be stored.
-func (r *newReceiver) readSecrets(cmd *cobra.Command, conn *cli.Connection) error {
+func (r *newReceiver) readSecrets(cmd *cobra.Command, conn *cmdutil.Connection) error {
 	ctx := cmd.Context()
 	if err := r.checkNamesFree(ctx, conn); err != nil || len(r.secrets) == 0 {
 		return err
 	}
 
-	caller, _, err := cli.Decode[struct{ Role string }](cli.ReadResponse(conn.GetSession(ctx)))
+	caller, _, err := cmdutil.Decode[struct{ Role string }](cmdutil.ReadResponse(conn.GetSession(ctx)))
 	if err == nil && caller.Role != policy.RoleAdmin {
 		return errors.New("only an admin can store a secret; ask one to run meridian secret set NAME, and then pass --stored-secret NAME")
 	}
@@ -184,28 +184,28 @@ func (r *newReceiver) readSecrets(cmd *cobra.Command, conn *cli.Connection) erro
 }
 
 // printAdded prints what was stored, and how to remove it.
-func (r *newReceiver) printAdded(out io.Writer, g *cli.GlobalFlags, result api.WriteResult) {
+func (r *newReceiver) printAdded(out io.Writer, g *cmdutil.GlobalFlags, result api.WriteResult) {
 	fmt.Fprintf(out, "Added the receiver %s, for %s notifications.\n", r.Name, strings.Join(r.Route.Severities, " and "))
 	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, r.Warnings()) // the result warns about all objects
 
-	cli.PrintUndo(out, "delete", "notification/"+r.Name)
+	cmdutil.PrintUndo(out, "delete", "notification/"+r.Name)
 	for _, s := range r.secrets {
-		cli.PrintUndo(out, "secret", "delete", s.name)
+		cmdutil.PrintUndo(out, "secret", "delete", s.name)
 	}
 }
 
 // checkNamesFree returns an error if the receiver or one of its new secrets exists.
-func (r *newReceiver) checkNamesFree(ctx context.Context, conn *cli.Connection) error {
-	_, err := cli.ReadResponse(conn.GetNotification(ctx, r.Name))
+func (r *newReceiver) checkNamesFree(ctx context.Context, conn *cmdutil.Connection) error {
+	_, err := cmdutil.ReadResponse(conn.GetNotification(ctx, r.Name))
 	if err == nil {
 		return fmt.Errorf("there is already a receiver %s; choose another name, as in meridian notify add %s NAME, "+
 			"or run meridian delete notification/%[1]s", r.Name, r.Kind())
 	}
-	if !cli.IsErrorKind(err, "not-found") {
+	if !cmdutil.IsErrorKind(err, "not-found") {
 		return err
 	}
 
-	stored, _, err := cli.Decode[api.SecretList](cli.ReadResponse(conn.ListSecrets(ctx)))
+	stored, _, err := cmdutil.Decode[api.SecretList](cmdutil.ReadResponse(conn.ListSecrets(ctx)))
 	for _, s := range r.secrets {
 		if slices.ContainsFunc(stored.Items, func(old api.SecretName) bool { return old.Name == s.name }) {
 			return fmt.Errorf("there is already a secret %s; choose another name for the receiver, or run meridian secret delete %[1]s", s.name)
@@ -215,37 +215,37 @@ func (r *newReceiver) checkNamesFree(ctx context.Context, conn *cli.Connection) 
 }
 
 // store writes the secrets and then the receiver. If a write fails, it deletes the secrets again.
-func (r *newReceiver) store(ctx context.Context, conn *cli.Connection) (result api.WriteResult, err error) {
+func (r *newReceiver) store(ctx context.Context, conn *cmdutil.Connection) (result api.WriteResult, err error) {
 	body, err := json.Marshal(r.Receiver)
 	if err != nil {
 		return result, err
 	}
 
 	for i, s := range r.secrets {
-		if _, err := cli.ReadResponse(conn.PutSecret(ctx, s.name, nil, api.SecretWrite{Value: s.value})); err != nil {
-			return result, errors.Join(cli.WithoutPositions(err), deleteSecrets(ctx, conn, r.secrets[:i]))
+		if _, err := cmdutil.ReadResponse(conn.PutSecret(ctx, s.name, nil, api.SecretWrite{Value: s.value})); err != nil {
+			return result, errors.Join(cmdutil.WithoutPositions(err), deleteSecrets(ctx, conn, r.secrets[:i]))
 		}
 	}
 
 	createOnly := &api.PutNotificationParams{IfMatch: `"0"`} // which also makes apply --prune keep it
-	res, err := cli.ReadResponse(conn.PutNotificationWithBody(ctx, r.Name, createOnly, "application/json", bytes.NewReader(body)))
-	if result, _, err = cli.Decode[api.WriteResult](res, err); err != nil {
-		if cli.IsErrorKind(err, "unsafe") {
+	res, err := cmdutil.ReadResponse(conn.PutNotificationWithBody(ctx, r.Name, createOnly, "application/json", bytes.NewReader(body)))
+	if result, _, err = cmdutil.Decode[api.WriteResult](res, err); err != nil {
+		if cmdutil.IsErrorKind(err, "unsafe") {
 			err = fmt.Errorf("%v\nIf it needs a review, repeat this command with --dry-run, store the secrets that it names, and give its output to meridian draft create", err)
 		}
-		return result, errors.Join(cli.WithoutPositions(err), deleteSecrets(ctx, conn, r.secrets))
+		return result, errors.Join(cmdutil.WithoutPositions(err), deleteSecrets(ctx, conn, r.secrets))
 	}
 	return result, nil
 }
 
 // deleteSecrets deletes the secrets of a receiver that could not be added, even after Ctrl-C. If it was added after
 // all, the cluster refuses.
-func deleteSecrets(ctx context.Context, conn *cli.Connection, list []newSecret) (all error) {
+func deleteSecrets(ctx context.Context, conn *cmdutil.Connection, list []newSecret) (all error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 
 	for _, s := range list {
-		if _, err := cli.ReadResponse(conn.DeleteSecret(ctx, s.name, nil)); err != nil {
+		if _, err := cmdutil.ReadResponse(conn.DeleteSecret(ctx, s.name, nil)); err != nil {
 			all = errors.Join(all, fmt.Errorf("the secret %s remains: %v", s.name, err))
 		}
 	}
@@ -254,11 +254,11 @@ func deleteSecrets(ctx context.Context, conn *cli.Connection, list []newSecret) 
 
 // read sets the secret's value, without the white space that copying and editors add.
 func (s *newSecret) read(cmd *cobra.Command) (err error) {
-	if s.file == "-" && cli.IsTerminal(cmd.InOrStdin()) {
-		s.value, err = cli.PromptHidden(cmd, s.prompt+" (not shown)")
+	if s.file == "-" && cmdutil.IsTerminal(cmd.InOrStdin()) {
+		s.value, err = cmdutil.PromptHidden(cmd, s.prompt+" (not shown)")
 	} else {
 		var text []byte
-		text, err = cli.ReadText(cmd, s.file)
+		text, err = cmdutil.ReadText(cmd, s.file)
 		s.value = string(text)
 	}
 	if err != nil {

@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func notifyCommand(g *cli.GlobalFlags) *cobra.Command {
+func notifyCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "notify",
 		Short: "Get paged: add, list and test receivers of alerts",
@@ -25,14 +25,14 @@ func notifyCommand(g *cli.GlobalFlags) *cobra.Command {
 	return c
 }
 
-func notifyListCommand(g *cli.GlobalFlags) *cobra.Command {
+func notifyListCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List receivers and their delivery status",
 		Example: "  meridian notify list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.ListNotifications(ctx)
 			}, func(out io.Writer, list api.ReceiverStatusList) {
 				var rows [][]string
@@ -43,7 +43,7 @@ func notifyListCommand(g *cli.GlobalFlags) *cobra.Command {
 					fmt.Fprintln(out, "There are no receivers. Add one with meridian notify add.")
 					return
 				}
-				cli.PrintTable(out, ReceiverHeading, rows)
+				cmdutil.PrintTable(out, ReceiverHeading, rows)
 			})
 		},
 	}
@@ -54,10 +54,10 @@ var ReceiverHeading = []string{"NAME", "KIND", "LAST TOLD", "LAST FAILED", "FAIL
 
 // ReceiverRow returns a receiver's row in the table of meridian notify list.
 func ReceiverRow(v api.ReceiverStatus) []string {
-	return []string{v.Name, string(v.Kind), cli.FormatTimeOrDash(v.LastSuccess), cli.FormatTimeOrDash(v.LastFailure), cli.OrDash(v.Failing)}
+	return []string{v.Name, string(v.Kind), cmdutil.FormatTimeOrDash(v.LastSuccess), cmdutil.FormatTimeOrDash(v.LastFailure), cmdutil.OrDash(v.Failing)}
 }
 
-func notifyTestCommand(g *cli.GlobalFlags) *cobra.Command {
+func notifyTestCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "test NAME",
 		Short: "Send a test notification",
@@ -66,8 +66,8 @@ opens is resolved immediately.
 
 Exits with 2 if delivery fails.`,
 		Example:           "  meridian notify test oncall",
-		Args:              cli.ExactlyOneArg("NAME", "a notification receiver's name from meridian notify list"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("notifications")),
+		Args:              cmdutil.ExactlyOneArg("NAME", "a notification receiver's name from meridian notify list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.NamesAt("notifications")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -90,7 +90,7 @@ Exits with 2 if delivery fails.`,
 			}
 
 			if failed {
-				return cli.ErrFound
+				return cmdutil.ErrFound
 			}
 			return nil
 		},
@@ -98,19 +98,19 @@ Exits with 2 if delivery fails.`,
 }
 
 // testReceiver has the leader send a test notification.
-func testReceiver(ctx context.Context, conn *cli.Connection, name string) (api.Delivery, *cli.Response, error) {
+func testReceiver(ctx context.Context, conn *cmdutil.Connection, name string) (api.Delivery, *cmdutil.Response, error) {
 	conn.ExtendTimeout(ctx, time.Minute) // longer than the leader waits for a silent receiver
-	return cli.Decode[api.Delivery](cli.ReadResponse(conn.TestNotification(ctx, name)))
+	return cmdutil.Decode[api.Delivery](cmdutil.ReadResponse(conn.TestNotification(ctx, name)))
 }
 
-func notifyDeliveriesCommand(g *cli.GlobalFlags) *cobra.Command {
+func notifyDeliveriesCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "deliveries",
 		Short:   "List delivered, retrying and failed notifications",
 		Example: "  meridian notify deliveries",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.ListDeliveries(ctx)
 			}, func(out io.Writer, list api.DeliveryList) {
 				var rows [][]string
@@ -119,14 +119,14 @@ func notifyDeliveriesCommand(g *cli.GlobalFlags) *cobra.Command {
 					if d.Error != "" {
 						what += " (" + d.Error + ")"
 					}
-					rows = append(rows, []string{cli.FormatTime(d.At), d.Receiver, string(d.Status), strconv.Itoa(d.Attempts), strconv.Itoa(d.Notices), what})
+					rows = append(rows, []string{cmdutil.FormatTime(d.At), d.Receiver, string(d.Status), strconv.Itoa(d.Attempts), strconv.Itoa(d.Notices), what})
 				}
 
 				if len(rows) == 0 {
 					fmt.Fprintln(out, "No deliveries yet.")
 					return
 				}
-				cli.PrintTable(out, []string{"AT", "RECEIVER", "STATUS", "TRIES", "NOTICES", "WHAT"}, rows)
+				cmdutil.PrintTable(out, []string{"AT", "RECEIVER", "STATUS", "TRIES", "NOTICES", "WHAT"}, rows)
 			})
 		},
 	}

@@ -10,18 +10,18 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // scopeKinds are the kinds of scope that a name alone can stand for.
-var scopeKinds = cli.Kinds{"zone", policy.TargetService, policy.TargetRegion, policy.TargetPool, "monitor", "secret"}
+var scopeKinds = cmdutil.Kinds{"zone", policy.TargetService, policy.TargetRegion, policy.TargetPool, "monitor", "secret"}
 
 // resolveScopes replaces each name alone by the only scope that it can mean, and says so, because that grants rights.
 // It leaves any other text for the node to judge.
-func resolveScopes(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, scopes []string) error {
-	return cli.ResolveEach(scopes, func(text string) (string, error) {
+func resolveScopes(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, scopes []string) error {
+	return cmdutil.ResolveEach(scopes, func(text string) (string, error) {
 		if text == "" || strings.ContainsAny(text, "/*") {
 			return text, nil
 		}
@@ -36,7 +36,7 @@ func resolveScopes(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection,
 			fmt.Fprintf(cmd.ErrOrStderr(), "The scope %s stands for %s.\n", text, scope)
 			return scope, nil
 		}
-		if errors.Is(err, cli.ErrAmbiguous) && policy.TargetKind(cli.AddressTarget(text)) != policy.TargetAddress {
+		if errors.Is(err, cmdutil.ErrAmbiguous) && policy.TargetKind(cmdutil.AddressTarget(text)) != policy.TargetAddress {
 			return "", err
 		}
 		return text, nil
@@ -44,12 +44,12 @@ func resolveScopes(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection,
 }
 
 // otherScopes returns a scope for each object that can have one, but is no target.
-func otherScopes(ctx context.Context, conn *cli.Connection) (scopes []string, _ error) {
+func otherScopes(ctx context.Context, conn *cmdutil.Connection) (scopes []string, _ error) {
 	for _, k := range []struct {
 		kind string
 		list func(context.Context, ...api.RequestEditorFn) (*http.Response, error)
 	}{{"zone", conn.ListZones}, {"monitor", conn.ListMonitors}, {"secret", conn.ListSecrets}} {
-		list, _, err := cli.Decode[struct{ Items []struct{ Name string } }](cli.ReadResponse(k.list(ctx)))
+		list, _, err := cmdutil.Decode[struct{ Items []struct{ Name string } }](cmdutil.ReadResponse(k.list(ctx)))
 		if err != nil {
 			return nil, err
 		}

@@ -8,13 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func secretCommand(g *cli.GlobalFlags) *cobra.Command {
+func secretCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "secret",
 		Short: "Manage credentials and who may use them",
@@ -25,10 +25,10 @@ func secretCommand(g *cli.GlobalFlags) *cobra.Command {
 	return c
 }
 
-func secretSetCommand(g *cli.GlobalFlags) *cobra.Command {
+func secretSetCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var file string
 	var binding *api.SecretBinding
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "set NAME",
 		Short: "Create or replace a secret",
@@ -47,8 +47,8 @@ its binding.`,
 		Example: `  meridian secret set db-password < password.txt
   cat client.crt client.key | meridian secret set db-client
   meridian secret set db-password`,
-		Args:              cli.ExactlyOneArg("NAME", "such as db-password"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
+		Args:              cmdutil.ExactlyOneArg("NAME", "such as db-password"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.NamesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := apierr.CheckLabel(args[0]); err != nil {
 				return err
@@ -59,12 +59,12 @@ its binding.`,
 				return err
 			}
 
-			value, err := cli.ReadSecretValue(cmd, file)
+			value, err := cmdutil.ReadSecretValue(cmd, file)
 			if err != nil {
 				return err
 			}
 
-			list, _, err := cli.Decode[api.SecretList](cli.ReadResponse(conn.ListSecrets(cmd.Context())))
+			list, _, err := cmdutil.Decode[api.SecretList](cmdutil.ReadResponse(conn.ListSecrets(cmd.Context())))
 			if err != nil {
 				return err
 			}
@@ -75,9 +75,9 @@ its binding.`,
 				return previewSecretWrite(cmd, g, conn, args[0], bindingOrNil(binding), existed)
 			}
 
-			result, r, err := cli.Decode[api.WriteResult](cli.ReadResponse(conn.PutSecret(cmd.Context(), args[0], nil, api.SecretWrite{Value: value, Binding: bindingOrNil(binding)})))
+			result, r, err := cmdutil.Decode[api.WriteResult](cmdutil.ReadResponse(conn.PutSecret(cmd.Context(), args[0], nil, api.SecretWrite{Value: value, Binding: bindingOrNil(binding)})))
 			if err != nil {
-				return cli.WithoutPositions(err)
+				return cmdutil.WithoutPositions(err)
 			}
 			if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 				return err
@@ -86,22 +86,22 @@ its binding.`,
 			fmt.Fprintf(out, "Saved secret %s.\n", args[0])
 			g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 			if existed {
-				cli.PrintNoUndo(out, "the old value cannot be recovered; set it again from your own copy")
+				cmdutil.PrintNoUndo(out, "the old value cannot be recovered; set it again from your own copy")
 			} else {
-				cli.PrintUndo(out, "secret", "delete", args[0])
+				cmdutil.PrintUndo(out, "secret", "delete", args[0])
 			}
 			return nil
 		},
 	}
 
-	binding, dryRun = addBindingFlags(c), cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	binding, dryRun = addBindingFlags(c), cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	c.Flags().StringVarP(&file, "file", "f", "-", "read the value from this file (- for standard input)")
 	return c
 }
 
 // previewSecretWrite implements secret set --dry-run. It prints the request with a placeholder for the value.
-func previewSecretWrite(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, name string, binding *api.SecretBinding, existed bool) error {
+func previewSecretWrite(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, name string, binding *api.SecretBinding, existed bool) error {
 	cfg, err := conn.Config(cmd.Context())
 	if err != nil {
 		return err
@@ -112,8 +112,8 @@ func previewSecretWrite(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connec
 		what = "replaces the existing secret"
 	}
 
-	_, err = (&cli.DryRunner{Enabled: true}).Preview(cmd, g, conn, func() (*http.Response, error) {
-		return conn.PutSecret(cmd.Context(), name, nil, api.SecretWrite{Value: cli.SecretPlaceholder, Binding: binding})
+	_, err = (&cmdutil.DryRunner{Enabled: true}).Preview(cmd, g, conn, func() (*http.Response, error) {
+		return conn.PutSecret(cmd.Context(), name, nil, api.SecretWrite{Value: cmdutil.SecretPlaceholder, Binding: binding})
 	}, what+"; "+secretUsersText(&cfg, name))
 	return err
 }
@@ -132,20 +132,20 @@ func secretUsersText(cfg *policy.Config, name string) string {
 	if len(monitors) == 0 {
 		return "no monitor uses it"
 	}
-	return cli.CountText(len(monitors), "monitor") + " (" + cli.ShortList(monitors) + ") would use it"
+	return cmdutil.CountText(len(monitors), "monitor") + " (" + cmdutil.ShortList(monitors) + ") would use it"
 }
 
-func secretDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
+func secretDeleteCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var yes bool
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "delete NAME",
 		Short: "Delete a secret",
 		Long: `Delete a secret, after confirmation. You cannot delete one that is in use. Changing a key in
 the web UI stores a new secret, so delete the old one here.`,
 		Example:           "  meridian secret delete db-password",
-		Args:              cli.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
+		Args:              cmdutil.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.NamesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -162,18 +162,18 @@ the web UI stores a new secret, so delete the old one here.`,
 			if done, err := dryRun.Preview(cmd, g, conn, call, impact); done || err != nil {
 				return err
 			}
-			if err := cli.Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {
+			if err := cmdutil.Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {
 				return err
 			}
 
-			return cli.SendWrite(cmd, g, call, "Deleted secret "+args[0]+".", func(out io.Writer) {
-				cli.PrintNoUndo(out, "the old value cannot be recovered; set it again from your own copy")
+			return cmdutil.SendWrite(cmd, g, call, "Deleted secret "+args[0]+".", func(out io.Writer) {
+				cmdutil.PrintNoUndo(out, "the old value cannot be recovered; set it again from your own copy")
 			})
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddYesFlag(c, &yes)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -32,10 +32,10 @@ func bindingOrNil(b *api.SecretBinding) *api.SecretBinding {
 }
 
 // secretBindCommand returns meridian secret bind, which limits a secret to some uses and destinations.
-func secretBindCommand(g *cli.GlobalFlags) *cobra.Command {
+func secretBindCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var binding *api.SecretBinding
 	var current bool
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "bind NAME",
 		Short: "Limit a secret to some uses and destinations",
@@ -52,8 +52,8 @@ that the name may have.`,
 		Example: `  meridian secret bind db-password --use probe --to 10.0.1.0/24:5432
   meridian secret bind hook-key --to https://alerts.example.com/meridian
   meridian secret bind db-password --current`,
-		Args:              cli.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
+		Args:              cmdutil.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.NamesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !current && bindingOrNil(binding) == nil {
 				return errors.New("say how the secret may be used: give --use for its purposes, --to for the hosts it may be sent to, or --current to allow only what it does now; to remove all limits, run meridian secret unbind")
@@ -79,13 +79,13 @@ that the name may have.`,
 			if done, err := dryRun.Preview(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
 				return err
 			}
-			return cli.WithoutLineNumbers(cli.SendWrite(cmd, g, call, fmt.Sprintf("Bound secret %s: %s.", args[0], bindingText(binding)), bindingUndoPrinter(old)))
+			return cmdutil.WithoutLineNumbers(cmdutil.SendWrite(cmd, g, call, fmt.Sprintf("Bound secret %s: %s.", args[0], bindingText(binding)), bindingUndoPrinter(old)))
 		},
 	}
 
-	binding, dryRun = addBindingFlags(c), cli.AddDryRunFlag(c)
+	binding, dryRun = addBindingFlags(c), cmdutil.AddDryRunFlag(c)
 	c.Flags().BoolVar(&current, "current", false, "allow the uses and destinations that the secret has now")
-	cli.AddReasonFlag(c, g)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
@@ -111,15 +111,15 @@ func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
 	return nil
 }
 
-func secretUnbindCommand(g *cli.GlobalFlags) *cobra.Command {
-	var dryRun *cli.DryRunner
+func secretUnbindCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:               "unbind NAME",
 		Short:             "Remove a secret's binding",
 		Long:              "Remove a secret's binding. Editors without scopes, or with a scope for the secret, can then\nsend it anywhere.",
 		Example:           "  meridian secret unbind db-password",
-		Args:              cli.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
+		Args:              cmdutil.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.NamesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -135,12 +135,12 @@ func secretUnbindCommand(g *cli.GlobalFlags) *cobra.Command {
 			if done, err := dryRun.Preview(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
 				return err
 			}
-			return cli.SendWrite(cmd, g, call, "Secret "+args[0]+" has no binding now.", bindingUndoPrinter(old))
+			return cmdutil.SendWrite(cmd, g, call, "Secret "+args[0]+" has no binding now.", bindingUndoPrinter(old))
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
@@ -148,7 +148,7 @@ func secretUnbindCommand(g *cli.GlobalFlags) *cobra.Command {
 func bindingUndoPrinter(old api.SecretAccess) func(io.Writer) {
 	return func(out io.Writer) {
 		if old.Binding == nil {
-			cli.PrintUndo(out, "secret", "unbind", old.Name)
+			cmdutil.PrintUndo(out, "secret", "unbind", old.Name)
 			return
 		}
 
@@ -159,13 +159,13 @@ func bindingUndoPrinter(old api.SecretAccess) func(io.Writer) {
 		for _, to := range old.Binding.Destinations {
 			words = append(words, "--to", to)
 		}
-		cli.PrintUndo(out, words...)
+		cmdutil.PrintUndo(out, words...)
 	}
 }
 
 // fetchSecretAccess returns the binding, uses and holders of the named secret.
-func fetchSecretAccess(ctx context.Context, conn *cli.Connection, name string) (api.SecretAccess, error) {
-	list, _, err := cli.Decode[api.SecretAccessList](cli.ReadResponse(conn.ListSecretAccess(ctx)))
+func fetchSecretAccess(ctx context.Context, conn *cmdutil.Connection, name string) (api.SecretAccess, error) {
+	list, _, err := cmdutil.Decode[api.SecretAccessList](cmdutil.ReadResponse(conn.ListSecretAccess(ctx)))
 	if err != nil {
 		return api.SecretAccess{}, err
 	}
@@ -178,7 +178,7 @@ func fetchSecretAccess(ctx context.Context, conn *cli.Connection, name string) (
 
 // secretAccessCommand returns meridian secret access, which lists each secret with the identities that could redirect
 // it.
-func secretAccessCommand(g *cli.GlobalFlags) *cobra.Command {
+func secretAccessCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "access",
 		Short: "List each secret with who could redirect it",
@@ -188,7 +188,9 @@ confines them to destinations that they do not control.`,
 		Example: "  meridian secret access\n  meridian secret access -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, c *cli.Connection) (*http.Response, error) { return c.ListSecretAccess(ctx) }, printSecretAccess)
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, c *cmdutil.Connection) (*http.Response, error) {
+				return c.ListSecretAccess(ctx)
+			}, printSecretAccess)
 		},
 	}
 }
@@ -226,7 +228,7 @@ func printSecretAccess(w io.Writer, list api.SecretAccessList) {
 	}
 
 	if !list.Enforced {
-		cli.PrintWarnings(w, []string{"scopes and bindings do not protect secrets until the cluster is at feature level 12; see meridian cluster upgrade"})
+		cmdutil.PrintWarnings(w, []string{"scopes and bindings do not protect secrets until the cluster is at feature level 12; see meridian cluster upgrade"})
 	}
 }
 

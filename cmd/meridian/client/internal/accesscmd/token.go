@@ -12,13 +12,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func tokenCommand(g *cli.GlobalFlags) *cobra.Command {
+func tokenCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "token",
 		Short: "Create, list and revoke API tokens",
@@ -29,10 +29,10 @@ func tokenCommand(g *cli.GlobalFlags) *cobra.Command {
 	return c
 }
 
-func tokenCreateCommand(g *cli.GlobalFlags) *cobra.Command {
+func tokenCreateCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var role, lifetime string
 	var scopes []string
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "create NAME --role ROLE",
 		Short: "Create an API token",
@@ -64,7 +64,7 @@ needs the secrets that the pool's monitors send. It changes only the servers of 
 which has the token's name. To take over another token's fleet, add fleet/NAME. With
 reboot/POOL, the other servers of that pool can drain themselves for a reboot.`,
 		Example: "  meridian token create dns-ci --role editor --scope zone/example.com\n  meridian token create ci --role editor --expires-in 2160h\n  meridian token create grafana --role viewer\n  meridian token create web --role sidecar --scope 'region/*'",
-		Args:    cli.ExactlyOneArg("NAME", "such as ci"),
+		Args:    cmdutil.ExactlyOneArg("NAME", "such as ci"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if role == "" {
 				return fmt.Errorf("--role is required; choose one of %s", strings.Join(policy.TokenRoles, ", "))
@@ -96,7 +96,7 @@ reboot/POOL, the other servers of that pool can drain themselves for a reboot.`,
 				return err
 			}
 
-			created, r, err := cli.Decode[api.TokenMade](cli.ReadResponse(call()))
+			created, r, err := cmdutil.Decode[api.TokenMade](cmdutil.ReadResponse(call()))
 			if err != nil {
 				return err
 			}
@@ -109,20 +109,20 @@ reboot/POOL, the other servers of that pool can drain themselves for a reboot.`,
 			fmt.Fprintln(out, created.Token)
 			until := "never expires"
 			if !created.ExpiresAt.IsZero() {
-				until = "expires " + cli.FormatTime(created.ExpiresAt)
+				until = "expires " + cmdutil.FormatTime(created.ExpiresAt)
 			}
 
 			fmt.Fprintf(cmd.ErrOrStderr(), "Created token %s (%s). Copy it now: it will not be shown again.\n", created.Id, until)
 			if role == policy.RoleSidecar {
 				fmt.Fprintln(cmd.ErrOrStderr(), "On each server, run this with the URLs of all nodes: sudo meridian sidecar setup --addr URL,URL,URL")
 			}
-			cli.PrintUndo(cmd.ErrOrStderr(), "token", "revoke", created.Id)
+			cmdutil.PrintUndo(cmd.ErrOrStderr(), "token", "revoke", created.Id)
 			return nil
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor, admin, node, agent, sidecar, drain-status or observer")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
 	c.Flags().StringVar(&lifetime, "expires-in", "", "lifetime, 1m to 87600h (default: never expires)")
@@ -130,7 +130,7 @@ reboot/POOL, the other servers of that pool can drain themselves for a reboot.`,
 	return c
 }
 
-func tokenListCommand(g *cli.GlobalFlags) *cobra.Command {
+func tokenListCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List tokens (without their values)",
@@ -139,20 +139,20 @@ members, or only agents. Tokens from before a rekey admit nobody.`,
 		Example: "  meridian token list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.ListTokens(ctx)
 			}, func(out io.Writer, list api.TokenList) {
 				var rows [][]string
 				slices.SortStableFunc(list.Items, func(a, b api.Token) int { return strings.Compare(a.Name, b.Name) })
 				listed, folded := foldExpiredJobs(list.Items)
 				for _, t := range listed {
-					expires := cli.FormatTimeOrDash(t.ExpiresAt)
+					expires := cmdutil.FormatTimeOrDash(t.ExpiresAt)
 					if t.Expired {
 						expires += " (expired)"
 					}
-					rows = append(rows, []string{t.Id, cli.OrDash(t.Name), string(t.Role), cli.OrDash(strings.Join(t.Scopes, " ")), cli.FormatTimeOrDash(t.CreatedAt), cmp.Or(t.CreatedByName, t.CreatedBy, "-"), expires, cli.OrDash(t.Admits)})
+					rows = append(rows, []string{t.Id, cmdutil.OrDash(t.Name), string(t.Role), cmdutil.OrDash(strings.Join(t.Scopes, " ")), cmdutil.FormatTimeOrDash(t.CreatedAt), cmp.Or(t.CreatedByName, t.CreatedBy, "-"), expires, cmdutil.OrDash(t.Admits)})
 				}
-				cli.PrintTable(out, []string{"ID", "NAME", "ROLE", "SCOPES", "CREATED", "BY", "EXPIRES", "ADMITS"}, rows)
+				cmdutil.PrintTable(out, []string{"ID", "NAME", "ROLE", "SCOPES", "CREATED", "BY", "EXPIRES", "ADMITS"}, rows)
 				if folded > 0 {
 					fmt.Fprintf(out, "%d tokens that lived under a day have expired; -o json lists them.\n", folded)
 				}
@@ -175,24 +175,24 @@ func foldExpiredJobs(tokens []api.Token) (listed []api.Token, folded int) {
 	return listed, folded
 }
 
-func tokenRevokeCommand(g *cli.GlobalFlags) *cobra.Command {
+func tokenRevokeCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var yes bool
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "revoke ID|NAME",
 		Short: "Revoke a token on every node",
 		Long: `Revoke a token on every node. Nodes that cannot be reached are listed, and accept it until
 they reconnect. If several tokens share a name, give the ID.`,
 		Example:           "  meridian token revoke 0a1b2c3d",
-		Args:              cli.ExactlyOneArg("ID or NAME", "from meridian token list"),
-		ValidArgsFunction: cli.CompleteArgs(g, tokenNames),
+		Args:              cmdutil.ExactlyOneArg("ID or NAME", "from meridian token list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, tokenNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			list, _, err := cli.Decode[api.TokenList](cli.ReadResponse(conn.ListTokens(cmd.Context())))
+			list, _, err := cmdutil.Decode[api.TokenList](cmdutil.ReadResponse(conn.ListTokens(cmd.Context())))
 			if err != nil {
 				return err
 			}
@@ -208,7 +208,7 @@ they reconnect. If several tokens share a name, give the ID.`,
 				return fmt.Errorf("there is no token %q; see meridian token list", id)
 			}
 			if i < 0 { // let the API report the unknown token
-				_, err := cli.ReadResponse(call())
+				_, err := cmdutil.ReadResponse(call())
 				return err
 			}
 
@@ -216,19 +216,19 @@ they reconnect. If several tokens share a name, give the ID.`,
 			if done, err := dryRun.Preview(cmd, g, conn, call, impact); done || err != nil {
 				return err
 			}
-			if err := cli.Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
+			if err := cmdutil.Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 				return err
 			}
 
-			return cli.SendWrite(cmd, g, call, "Revoked token "+id+".", func(out io.Writer) {
-				cli.PrintNoUndo(out, "create a new token with meridian token create NAME --role "+string(list.Items[i].Role))
+			return cmdutil.SendWrite(cmd, g, call, "Revoked token "+id+".", func(out io.Writer) {
+				cmdutil.PrintNoUndo(out, "create a new token with meridian token create NAME --role "+string(list.Items[i].Role))
 			})
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddYesFlag(c, &yes)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
@@ -255,8 +255,8 @@ func tokenID(tokens []api.Token, name string) (string, error) {
 }
 
 // withOwnToken adds the ID of the caller's token to an error, if it is one of those with a name.
-func withOwnToken(ctx context.Context, conn *cli.Connection, tokens []api.Token, name string, err error) error {
-	self, _, _ := cli.Decode[struct{ Actor string }](cli.ReadResponse(conn.GetSession(ctx)))
+func withOwnToken(ctx context.Context, conn *cmdutil.Connection, tokens []api.Token, name string, err error) error {
+	self, _, _ := cmdutil.Decode[struct{ Actor string }](cmdutil.ReadResponse(conn.GetSession(ctx)))
 	if slices.ContainsFunc(tokens, func(t api.Token) bool { return t.Id == self.Actor && t.Name == name }) {
 		return fmt.Errorf("%w\nYou are using %s now", err, self.Actor)
 	}
@@ -264,6 +264,6 @@ func withOwnToken(ctx context.Context, conn *cli.Connection, tokens []api.Token,
 }
 
 // tokenNames returns the cluster's tokens, for shell completion.
-func tokenNames(ctx context.Context, c *cli.Connection) []string {
-	return cli.NamesAt("tokens")(ctx, c)
+func tokenNames(ctx context.Context, c *cmdutil.Connection) []string {
+	return cmdutil.NamesAt("tokens")(ctx, c)
 }

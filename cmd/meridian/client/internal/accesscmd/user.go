@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func userCommand(g *cli.GlobalFlags) *cobra.Command {
+func userCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "user",
 		Short: "Manage users who log in with a password",
@@ -34,10 +34,10 @@ var userRoles = []string{policy.RoleViewer, policy.RoleOperator, policy.RoleEdit
 // userNameHint describes a valid user name in errors.
 const userNameHint = "letters, digits, dots, dashes and underscores"
 
-func userAddCommand(g *cli.GlobalFlags) *cobra.Command {
+func userAddCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var role string
 	var scopes []string
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "add NAME --role ROLE",
 		Short: "Create a user",
@@ -48,7 +48,7 @@ input is used.
 Users have the same roles and scopes as tokens, except the node role. See meridian token
 create --help.`,
 		Example: "  meridian user add anna --role editor --scope zone/example.com\n  pwgen -s 20 1 | meridian user add bert --role viewer",
-		Args:    cli.ExactlyOneArg("NAME", userNameHint),
+		Args:    cmdutil.ExactlyOneArg("NAME", userNameHint),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !slices.Contains(userRoles, role) {
 				return fmt.Errorf("--role is required; choose one of %s", strings.Join(userRoles, ", "))
@@ -63,29 +63,29 @@ create --help.`,
 				return err
 			}
 
-			user := api.UserWrite{Name: args[0], Role: api.Role(role), Scopes: scopes, Password: cli.SecretPlaceholder}
+			user := api.UserWrite{Name: args[0], Role: api.Role(role), Scopes: scopes, Password: cmdutil.SecretPlaceholder}
 			call := func() (*http.Response, error) { return conn.CreateUser(cmd.Context(), nil, user) }
 			if done, err := dryRun.Preview(cmd, g, conn, call); done {
 				return err
 			}
-			if user.Password, err = cli.ReadPassword(cmd, "Password for "+args[0]); err != nil {
+			if user.Password, err = cmdutil.ReadPassword(cmd, "Password for "+args[0]); err != nil {
 				return err
 			}
-			return cli.SendWrite(cmd, g, call, "Created user "+args[0]+".", func(out io.Writer) { cli.PrintUndo(out, "user", "remove", args[0]) })
+			return cmdutil.SendWrite(cmd, g, call, "Created user "+args[0]+".", func(out io.Writer) { cmdutil.PrintUndo(out, "user", "remove", args[0]) })
 		},
 	}
 
 	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor or admin")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(userRoles, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
 // userNames lists the users with their roles, for completion.
-func userNames(ctx context.Context, c *cli.Connection) []string {
-	list, _, err := cli.Decode[api.UserList](cli.ReadResponse(c.ListUsers(ctx)))
+func userNames(ctx context.Context, c *cmdutil.Connection) []string {
+	list, _, err := cmdutil.Decode[api.UserList](cmdutil.ReadResponse(c.ListUsers(ctx)))
 	if err != nil {
 		return nil
 	}
@@ -96,14 +96,14 @@ func userNames(ctx context.Context, c *cli.Connection) []string {
 	return names
 }
 
-func userListCommand(g *cli.GlobalFlags) *cobra.Command {
+func userListCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the users",
 		Example: "  meridian user list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.ListUsers(ctx)
 			}, func(out io.Writer, list api.UserList) {
 				var rows [][]string
@@ -112,15 +112,15 @@ func userListCommand(g *cli.GlobalFlags) *cobra.Command {
 					if u.Disabled {
 						state = "disabled"
 					}
-					rows = append(rows, []string{u.Name, string(u.Role), cli.OrDash(strings.Join(u.Scopes, " ")), state, fmt.Sprint(u.Sessions), cli.FormatTimeOrDash(u.PasswordAt), cmp.Or(u.CreatedByName, u.CreatedBy, "-")})
+					rows = append(rows, []string{u.Name, string(u.Role), cmdutil.OrDash(strings.Join(u.Scopes, " ")), state, fmt.Sprint(u.Sessions), cmdutil.FormatTimeOrDash(u.PasswordAt), cmp.Or(u.CreatedByName, u.CreatedBy, "-")})
 				}
-				cli.PrintTable(out, []string{"NAME", "ROLE", "SCOPES", "STATE", "SESSIONS", "PASSWORD", "BY"}, rows)
+				cmdutil.PrintTable(out, []string{"NAME", "ROLE", "SCOPES", "STATE", "SESSIONS", "PASSWORD", "BY"}, rows)
 			})
 		},
 	}
 }
 
-func userSetCommand(g *cli.GlobalFlags) *cobra.Command {
+func userSetCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var role string
 	var disable, enable bool
 	var flags leaverFlags
@@ -130,8 +130,8 @@ func userSetCommand(g *cli.GlobalFlags) *cobra.Command {
 		Long: `Change a user's role while keeping their scopes, or disable or enable the user. Disabling
 ends their sessions and blocks login until you enable them again.` + leaverHelp,
 		Example:           "  meridian user set anna --role operator\n  meridian user set anna --disable --reason \"on leave\"",
-		Args:              cli.ExactlyOneArg("NAME", "from meridian user list"),
-		ValidArgsFunction: cli.CompleteArgs(g, userNames),
+		Args:              cmdutil.ExactlyOneArg("NAME", "from meridian user list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, userNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case flags.revoke && (!disable || role != ""):
@@ -178,7 +178,7 @@ ends their sessions and blocks login until you enable them again.` + leaverHelp,
 
 			call := func() (*http.Response, error) { return conn.UpdateUser(cmd.Context(), old.Name, nil, to) }
 			summary := "User " + old.Name + " " + strings.Join(done, ", and ") + "."
-			undo := func(out io.Writer) { cli.PrintUndo(out, undoArgs...) }
+			undo := func(out io.Writer) { cmdutil.PrintUndo(out, undoArgs...) }
 			if disable {
 				impact := userLogoutImpact(old.Name, "loses access")
 				return flags.run(cmd, g, conn, departure{actor: "user/" + old.Name, plain: call, impact: impact, done: summary, undo: undo})
@@ -187,7 +187,7 @@ ends their sessions and blocks login until you enable them again.` + leaverHelp,
 			if done, err := flags.dryRun.Preview(cmd, g, conn, call); done {
 				return err
 			}
-			return cli.SendWrite(cmd, g, call, summary, undo)
+			return cmdutil.SendWrite(cmd, g, call, summary, undo)
 		},
 	}
 
@@ -201,8 +201,8 @@ ends their sessions and blocks login until you enable them again.` + leaverHelp,
 }
 
 // findUser fetches the named user, or returns an error that lists the existing ones.
-func findUser(ctx context.Context, conn *cli.Connection, name string) (api.User, error) {
-	list, _, err := cli.Decode[api.UserList](cli.ReadResponse(conn.ListUsers(ctx)))
+func findUser(ctx context.Context, conn *cmdutil.Connection, name string) (api.User, error) {
+	list, _, err := cmdutil.Decode[api.UserList](cmdutil.ReadResponse(conn.ListUsers(ctx)))
 	if err != nil {
 		return api.User{}, err
 	}
@@ -214,40 +214,40 @@ func findUser(ctx context.Context, conn *cli.Connection, name string) (api.User,
 		}
 		names = append(names, u.Name)
 	}
-	return api.User{}, fmt.Errorf("there is no user %q; available: %s", name, cmp.Or(cli.ShortList(names), "none"))
+	return api.User{}, fmt.Errorf("there is no user %q; available: %s", name, cmp.Or(cmdutil.ShortList(names), "none"))
 }
 
-func userPasswordCommand(g *cli.GlobalFlags) *cobra.Command {
-	var dryRun *cli.DryRunner
+func userPasswordCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:               "passwd NAME",
 		Short:             "Change a user's password and end their sessions",
 		Example:           "  meridian user passwd anna",
-		Args:              cli.ExactlyOneArg("NAME", "from meridian user list"),
-		ValidArgsFunction: cli.CompleteArgs(g, userNames),
+		Args:              cmdutil.ExactlyOneArg("NAME", "from meridian user list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, userNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			to := api.UserUpdate{Password: cli.SecretPlaceholder}
+			to := api.UserUpdate{Password: cmdutil.SecretPlaceholder}
 			call := func() (*http.Response, error) { return conn.UpdateUser(cmd.Context(), args[0], nil, to) }
 			if done, err := dryRun.Preview(cmd, g, conn, call, userLogoutImpact(args[0], "gets a new password")); done {
 				return err
 			}
-			if to.Password, err = cli.ReadPassword(cmd, "New password for "+args[0]); err != nil {
+			if to.Password, err = cmdutil.ReadPassword(cmd, "New password for "+args[0]); err != nil {
 				return err
 			}
 
-			return cli.SendWrite(cmd, g, call, "User "+args[0]+" has a new password and is logged out everywhere.", func(out io.Writer) {
-				cli.PrintNoUndo(out, "the old password cannot be recovered; set it again with meridian user passwd "+cli.ShellQuote(args[0]))
+			return cmdutil.SendWrite(cmd, g, call, "User "+args[0]+" has a new password and is logged out everywhere.", func(out io.Writer) {
+				cmdutil.PrintNoUndo(out, "the old password cannot be recovered; set it again with meridian user passwd "+cmdutil.ShellQuote(args[0]))
 			})
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
@@ -256,15 +256,15 @@ func userLogoutImpact(name, what string) string {
 	return "user " + name + " " + what + " and is logged out everywhere"
 }
 
-func userRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
+func userRemoveCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var flags leaverFlags
 	c := &cobra.Command{
 		Use:               "remove NAME",
 		Short:             "Remove a user and end their sessions",
 		Long:              "Remove a user and end their sessions. --revoke-tokens also works after the removal." + leaverHelp,
 		Example:           "  meridian user remove anna",
-		Args:              cli.ExactlyOneArg("NAME", "from meridian user list"),
-		ValidArgsFunction: cli.CompleteArgs(g, userNames),
+		Args:              cmdutil.ExactlyOneArg("NAME", "from meridian user list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, userNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -278,7 +278,7 @@ func userRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
 				impact: userLogoutImpact(args[0], "loses access"),
 				done:   "Removed user " + args[0] + ".",
 				undo: func(out io.Writer) {
-					cli.PrintNoUndo(out, "create the user again with meridian user add "+cli.ShellQuote(args[0])+" --role ROLE")
+					cmdutil.PrintNoUndo(out, "create the user again with meridian user add "+cmdutil.ShellQuote(args[0])+" --role ROLE")
 				},
 			})
 		},

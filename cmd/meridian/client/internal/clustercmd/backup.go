@@ -14,15 +14,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localadmin"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func backupCommand(g *cli.GlobalFlags) *cobra.Command {
-	var p cli.PassphraseSource
+func backupCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var p cmdutil.PassphraseSource
 	var history bool
 	c := &cobra.Command{
 		Use:   "backup FILE",
@@ -41,7 +41,7 @@ To have a node take a backup every day, run meridian schedule-backups on it.`,
 		Example: `  meridian backup meridian.backup --passphrase-file passphrase
   meridian backup "meridian-$(date +%F).backup" --history
   meridian backup - | ssh backup.example.net 'cat > meridian.backup'`,
-		Args: cli.ExactlyOneArg("FILE", "the path to write the backup to, or - for standard output"),
+		Args: cmdutil.ExactlyOneArg("FILE", "the path to write the backup to, or - for standard output"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -54,10 +54,10 @@ To have a node take a backup every day, run meridian schedule-backups on it.`,
 			}
 
 			if args[0] == "-" {
-				if cli.IsTerminal(cmd.OutOrStdout()) {
+				if cmdutil.IsTerminal(cmd.OutOrStdout()) {
 					return errors.New("cannot write a backup to a terminal: give a file name or redirect standard output")
 				}
-				return downloadBackup(cmd.Context(), conn, cmd.ErrOrStderr(), params, cli.UnescapedWriter(cmd.OutOrStdout()))
+				return downloadBackup(cmd.Context(), conn, cmd.ErrOrStderr(), params, cmdutil.UnescapedWriter(cmd.OutOrStdout()))
 			}
 
 			h, numBytes, err := backupToFile(cmd, conn, params, args[0])
@@ -70,7 +70,7 @@ To have a node take a backup every day, run meridian schedule-backups on it.`,
 				return err
 			}
 
-			fmt.Fprintf(out, "Wrote %s: %s in %s, %s, %s; %s.\n", args[0], cli.CountText(h.Records, "record"), cli.CountText(h.Zones, "zone"), cli.CountText(h.Services, "service"), cli.CountText(h.Secrets, "secret"), formatSize(numBytes))
+			fmt.Fprintf(out, "Wrote %s: %s in %s, %s, %s; %s.\n", args[0], cmdutil.CountText(h.Records, "record"), cmdutil.CountText(h.Zones, "zone"), cmdutil.CountText(h.Services, "service"), cmdutil.CountText(h.Secrets, "secret"), formatSize(numBytes))
 			if h.Lock == nil {
 				fmt.Fprintln(out, "warning: only this cluster can decrypt the backup's secrets, passwords, and DNSSEC, TSIG and join keys; use --passphrase-file to restore them elsewhere")
 			}
@@ -85,18 +85,18 @@ To have a node take a backup every day, run meridian schedule-backups on it.`,
 }
 
 // downloadBackup streams a new backup from a node to out, and shows progress on errs.
-func downloadBackup(ctx context.Context, conn *cli.Connection, errs io.Writer, params *api.CreateBackupParams, out io.Writer) error {
+func downloadBackup(ctx context.Context, conn *cmdutil.Connection, errs io.Writer, params *api.CreateBackupParams, out io.Writer) error {
 	conn.ExtendTimeout(ctx, time.Minute)
 	res, err := conn.CreateBackup(ctx, params)
 	if err == nil && res.StatusCode >= 300 {
-		_, err = cli.ReadResponse(res, nil)
+		_, err = cmdutil.ReadResponse(res, nil)
 	}
 	if err != nil {
 		return err
 	}
 	defer res.Body.Close()
 
-	p, stop := cli.StartProgress(errs, func(numBytes int64, _ int) string { return formatSize(numBytes) + " received" })
+	p, stop := cmdutil.StartProgress(errs, func(numBytes int64, _ int) string { return formatSize(numBytes) + " received" })
 	defer stop()
 	if _, err = io.Copy(io.MultiWriter(out, p), res.Body); err != nil {
 		err = fmt.Errorf("the backup download was interrupted: %w", err)
@@ -106,7 +106,7 @@ func downloadBackup(ctx context.Context, conn *cli.Connection, errs io.Writer, p
 
 // backupToFile downloads and verifies a backup, then renames it to file, so a partial backup never appears there. It
 // returns the backup's header and size in bytes.
-func backupToFile(cmd *cobra.Command, conn *cli.Connection, params *api.CreateBackupParams, file string) (h backup.Header, numBytes int64, err error) {
+func backupToFile(cmd *cobra.Command, conn *cmdutil.Connection, params *api.CreateBackupParams, file string) (h backup.Header, numBytes int64, err error) {
 	if err := checkBackupDestination(file); err != nil {
 		return h, 0, err
 	}

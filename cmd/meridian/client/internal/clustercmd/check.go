@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -20,12 +20,12 @@ const (
 	checkUnknown  = 3
 )
 
-func clusterCheckCommand(g *cli.GlobalFlags) *cobra.Command {
+func clusterCheckCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	unknown := func(err error) error {
 		if err == nil {
 			return nil
 		}
-		return cli.ExitCodeError{Code: checkUnknown, Cause: err}
+		return cmdutil.ExitCodeError{Code: checkUnknown, Cause: err}
 	}
 
 	c := &cobra.Command{
@@ -56,13 +56,13 @@ cluster could not be queried.`,
 				return unknown(err)
 			}
 
-			status, err := cli.FetchCluster(cmd.Context(), conn)
+			status, err := cmdutil.FetchCluster(cmd.Context(), conn)
 			if err != nil {
 				return unknown(err)
 			}
 
 			if status.Spare == nil && (status.Leader == "" || status.Problem != "") { // the oldest nodes raise no alarm for that
-				return unknown(cli.ErrOldNode)
+				return unknown(cmdutil.ErrOldNode)
 			}
 
 			status.Notes = append(statusNotes(cmd.Context(), conn), status.Notes...)
@@ -79,7 +79,7 @@ cluster could not be queried.`,
 			if !done {
 				printAlarms(cmd.OutOrStdout(), critical, warnings)
 				if len(critical)+len(warnings) == 0 {
-					fmt.Fprintf(cmd.OutOrStdout(), "No problems found in %s (reported by %s).\n", cli.CountText(len(status.Members), "member"), status.Node)
+					fmt.Fprintf(cmd.OutOrStdout(), "No problems found in %s (reported by %s).\n", cmdutil.CountText(len(status.Members), "member"), status.Node)
 				}
 				printFailureTolerance(cmd.OutOrStdout(), status)
 				for _, note := range status.Notes {
@@ -89,9 +89,9 @@ cluster could not be queried.`,
 
 			switch {
 			case len(critical) > 0:
-				return cli.ExitCodeError{Code: checkCritical}
+				return cmdutil.ExitCodeError{Code: checkCritical}
 			case len(warnings) > 0:
-				return cli.ExitCodeError{Code: checkWarning}
+				return cmdutil.ExitCodeError{Code: checkWarning}
 			}
 			return nil
 		},
@@ -104,8 +104,8 @@ cluster could not be queried.`,
 // statusNotes returns a note that points to meridian status if a region is down, if notifications fail, or if
 // clients are affected by a database's primaries or by endpoints that are down or drained. The check does not depend on
 // it, so an error gives no note.
-func statusNotes(ctx context.Context, conn *cli.Connection) []string {
-	report, _, err := cli.Decode[api.StatusReport](cli.ReadResponse(conn.GetStatus(ctx, nil)))
+func statusNotes(ctx context.Context, conn *cmdutil.Connection) []string {
+	report, _, err := cmdutil.Decode[api.StatusReport](cmdutil.ReadResponse(conn.GetStatus(ctx, nil)))
 	if err != nil {
 		return nil
 	}
@@ -141,7 +141,7 @@ func printAlarms(w io.Writer, critical, warnings []string) {
 	for _, text := range critical {
 		fmt.Fprintln(w, "critical:", text)
 	}
-	cli.PrintWarnings(w, warnings)
+	cmdutil.PrintWarnings(w, warnings)
 }
 
 // printFailureTolerance prints how many more voters and vantages the cluster can lose, unless a warning has said so.

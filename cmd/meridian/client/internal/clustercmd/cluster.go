@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func clusterCommand(g *cli.GlobalFlags) *cobra.Command {
+func clusterCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "cluster",
 		Short: "Inspect the cluster, finish an upgrade or remove a member",
@@ -29,8 +29,8 @@ func clusterCommand(g *cli.GlobalFlags) *cobra.Command {
 	return c
 }
 
-func clusterStatusCommand(g *cli.GlobalFlags) *cobra.Command {
-	var w *cli.Watcher
+func clusterStatusCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var w *cmdutil.Watcher
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show the leader and the state of each member",
@@ -53,7 +53,7 @@ only those with a problem are listed, unless you pass --verbose.
 					return err
 				}
 
-				status, r, err := cli.Decode[api.ClusterStatus](cli.ReadResponse(conn.GetCluster(cmd.Context())))
+				status, r, err := cmdutil.Decode[api.ClusterStatus](cmdutil.ReadResponse(conn.GetCluster(cmd.Context())))
 				if err != nil {
 					return err
 				}
@@ -68,13 +68,13 @@ only those with a problem are listed, unless you pass --verbose.
 		},
 	}
 
-	w = cli.AddWatchFlag(c)
+	w = cmdutil.AddWatchFlag(c)
 	return c
 }
 
 // printCanaryWarnings prints a warning for each running canary, naming the nodes that serve its draft.
-func printCanaryWarnings(ctx context.Context, out io.Writer, conn *cli.Connection) {
-	drafts, _, err := cli.Decode[api.DraftList](cli.ReadResponse(conn.ListDrafts(ctx, cli.OnlyOpen)))
+func printCanaryWarnings(ctx context.Context, out io.Writer, conn *cmdutil.Connection) {
+	drafts, _, err := cmdutil.Decode[api.DraftList](cmdutil.ReadResponse(conn.ListDrafts(ctx, cmdutil.OnlyOpen)))
 	if err != nil {
 		return // the status is useful without this
 	}
@@ -82,7 +82,7 @@ func printCanaryWarnings(ctx context.Context, out io.Writer, conn *cli.Connectio
 	for _, v := range drafts.Items {
 		if v.Canary != nil && v.Canary.State == "running" {
 			fmt.Fprintf(out, "warning: a canary on %s serves draft %s (%s) until %s: meridian draft show %s\n",
-				strings.Join(v.Canary.Nodes, ", "), v.Id, v.Title, cli.FormatTime(v.Canary.EndsAt), v.Id)
+				strings.Join(v.Canary.Nodes, ", "), v.Id, v.Title, cmdutil.FormatTime(v.Canary.EndsAt), v.Id)
 		}
 	}
 }
@@ -90,9 +90,9 @@ func printCanaryWarnings(ctx context.Context, out io.Writer, conn *cli.Connectio
 const evictionCaveat = "A node that is cut off or in other hands may keep answering, and drains no longer wait for it.\n" +
 	"Take it out of your NS records, the delegation and your lists of API addresses now"
 
-func clusterRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
+func clusterRemoveCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var yes, force, evict bool
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "remove NODE",
 		Short: "Permanently remove a node or an agent",
@@ -110,8 +110,8 @@ rest would have no working majority. The node stops serving DNS when it hears of
 
 A removed node's disk still holds the cluster's keys. Wipe it, or run meridian cluster rekey.`,
 		Example:           "  meridian cluster remove ns3\n  meridian cluster remove ns3 --evict --reason \"break-in\"",
-		Args:              cli.ExactlyOneArg("NODE", "a cluster member's name or ID, from meridian cluster status"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.MemberNames),
+		Args:              cmdutil.ExactlyOneArg("NODE", "a cluster member's name or ID, from meridian cluster status"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.MemberNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -131,13 +131,13 @@ A removed node's disk still holds the cluster's keys. Wipe it, or run meridian c
 
 					preview := params
 					preview.DryRun = new(true)
-					_, err := cli.ReadResponse(conn.RemoveMember(cmd.Context(), args[0], &preview))
+					_, err := cmdutil.ReadResponse(conn.RemoveMember(cmd.Context(), args[0], &preview))
 					return err
 				}
 			}
 
 			call := func() (*http.Response, error) { return conn.RemoveMember(cmd.Context(), args[0], &params) }
-			status, err := cli.FetchCluster(cmd.Context(), conn)
+			status, err := cmdutil.FetchCluster(cmd.Context(), conn)
 			if err != nil {
 				return err
 			}
@@ -153,19 +153,19 @@ A removed node's disk still holds the cluster's keys. Wipe it, or run meridian c
 				if done, err := dryRun.Preview(cmd, g, conn, call, impact); done || err != nil {
 					return err
 				}
-				if err := cli.Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
+				if err := cmdutil.Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 					return err
 				}
 			} else if dryRun.Enabled {
 				return fmt.Errorf("there is no member %q; see meridian cluster status", args[0])
 			}
 
-			return cli.SendWrite(cmd, g, call, "Removed "+args[0]+" from the cluster.", func(out io.Writer) {
+			return cmdutil.SendWrite(cmd, g, call, "Removed "+args[0]+" from the cluster.", func(out io.Writer) {
 				printAfterRemoval(out, status, args[0])
 				if evict {
 					fmt.Fprintln(out, evictionCaveat+".")
 				}
-				cli.PrintNoUndo(out,
+				cmdutil.PrintNoUndo(out,
 					"to rejoin as a new member, empty its data directory and start it with MERIDIAN_TOKEN")
 			})
 		},
@@ -173,9 +173,9 @@ A removed node's disk still holds the cluster's keys. Wipe it, or run meridian c
 
 	c.Flags().BoolVar(&force, "force", false, "remove the node although its DNS address still answers")
 	c.Flags().BoolVar(&evict, "evict", false, "remove the node although it still runs")
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddYesFlag(c, &yes)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
@@ -225,13 +225,13 @@ func memberRemovalImpact(s api.ClusterStatus, name string) string {
 	switch {
 	case m.Agent:
 		return fmt.Sprintf("%s (%s) stops probing, leaving %s",
-			m.Node, cli.OrDash(m.Region), cli.CountText(agents-1, "agent"))
+			m.Node, cmdutil.OrDash(m.Region), cmdutil.CountText(agents-1, "agent"))
 	case m.Edge:
-		return fmt.Sprintf("%s (%s) stops serving DNS; it is an edge, so the voters are unaffected", m.Node, cli.OrDash(m.Region))
+		return fmt.Sprintf("%s (%s) stops serving DNS; it is an edge, so the voters are unaffected", m.Node, cmdutil.OrDash(m.Region))
 	case m.Voter:
-		return fmt.Sprintf("%s (%s) stops %s and voting, leaving %s; changes will need %d of them up", m.Node, cli.OrDash(m.Region), work, cli.CountText(voters-1, "voter"), (voters-1)/2+1)
+		return fmt.Sprintf("%s (%s) stops %s and voting, leaving %s; changes will need %d of them up", m.Node, cmdutil.OrDash(m.Region), work, cmdutil.CountText(voters-1, "voter"), (voters-1)/2+1)
 	}
-	return fmt.Sprintf("%s (%s) stops %s; it is not a voter", m.Node, cli.OrDash(m.Region), work)
+	return fmt.Sprintf("%s (%s) stops %s; it is not a voter", m.Node, cmdutil.OrDash(m.Region), work)
 }
 
 func printClusterStatus(w io.Writer, s api.ClusterStatus, allEdges bool) {
@@ -244,7 +244,7 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus, allEdges bool) {
 	if age, _ := time.ParseDuration(s.StateAge); age > 0 && s.Leader != "" {
 		event = "last up to date"
 	}
-	fmt.Fprintf(w, "%s, term %d; reported by %s (%s), %s %s ago\n", leader, s.Term, s.Node, s.Role, event, cli.RoundDuration(s.StateAge))
+	fmt.Fprintf(w, "%s, term %d; reported by %s (%s), %s %s ago\n", leader, s.Term, s.Node, s.Role, event, cmdutil.RoundDuration(s.StateAge))
 	slices.SortFunc(s.Members, func(a, b api.MemberStatus) int { return strings.Compare(a.Node, b.Node) })
 	critical, warnings := splitAlarms(s)
 	printAlarms(w, critical, warnings)
@@ -287,7 +287,7 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus, allEdges bool) {
 			published = strconv.FormatUint(m.Published.Index, 10)
 		}
 
-		dns := cli.OrDash(strings.Join(m.Dns, ","))
+		dns := cmdutil.OrDash(strings.Join(m.Dns, ","))
 		if m.Witness {
 			dns = "none (witness)"
 		}
@@ -298,13 +298,13 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus, allEdges bool) {
 			fmt.Fprintln(w, m.Stopped)
 		}
 
-		rows = append(rows, []string{m.Node, cli.OrDash(m.Region), role, reach, applied, published, cli.RoundDuration(m.LastHeard) + " ago", dns})
-		machines = append(machines, []string{m.Node, cli.OrDash(m.Version), clockOffsetText(m), certificateExpiryText(m.Certificate)})
+		rows = append(rows, []string{m.Node, cmdutil.OrDash(m.Region), role, reach, applied, published, cmdutil.RoundDuration(m.LastHeard) + " ago", dns})
+		machines = append(machines, []string{m.Node, cmdutil.OrDash(m.Version), clockOffsetText(m), certificateExpiryText(m.Certificate)})
 	}
 
-	cli.PrintTable(w, []string{"NODE", "REGION", "ROLE", "REACHED", "APPLIED", "ANSWERS BY", "HEARD", "DNS"}, rows)
+	cmdutil.PrintTable(w, []string{"NODE", "REGION", "ROLE", "REACHED", "APPLIED", "ANSWERS BY", "HEARD", "DNS"}, rows)
 	fmt.Fprintln(w)
-	cli.PrintTable(w, []string{"NODE", "VERSION", "CLOCK", "CERTIFICATE"}, machines)
+	cmdutil.PrintTable(w, []string{"NODE", "VERSION", "CLOCK", "CERTIFICATE"}, machines)
 }
 
 // clockOffsetText formats how far a member's clock is ahead of the queried node's.
@@ -316,7 +316,7 @@ func clockOffsetText(m api.MemberStatus) string {
 	if strings.HasPrefix(m.Clock.Difference, "-") {
 		sign = ""
 	}
-	return sign + cli.RoundDuration(m.Clock.Difference)
+	return sign + cmdutil.RoundDuration(m.Clock.Difference)
 }
 
 // certificateExpiryText formats the date on which a node's certificate expires.

@@ -10,14 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func clusterConfirmStoppedCommand(g *cli.GlobalFlags) *cobra.Command {
+func clusterConfirmStoppedCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var yes bool
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "confirm-stopped NODE...",
 		Short: "State that silent nodes are off, so that drains do not wait for them",
@@ -40,14 +40,14 @@ You need the role operator, without scopes.`,
 			}
 			return nil
 		},
-		ValidArgsFunction: cli.CompleteArgs(g, cli.MemberNames),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.MemberNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			status, err := cli.FetchCluster(cmd.Context(), conn)
+			status, err := cmdutil.FetchCluster(cmd.Context(), conn)
 			if err != nil {
 				return err
 			}
@@ -64,19 +64,19 @@ You need the role operator, without scopes.`,
 			if done, err := dryRun.Preview(cmd, g, conn, call, impact); done || err != nil {
 				return err
 			}
-			if err := cli.Confirm(cmd, yes, "On your word, "+impact+". A node that is only cut off would keep sending clients to drained servers."); err != nil {
+			if err := cmdutil.Confirm(cmd, yes, "On your word, "+impact+". A node that is only cut off would keep sending clients to drained servers."); err != nil {
 				return err
 			}
 
-			return cli.SendWrite(cmd, g, call, "Confirmed as stopped: "+names+".", func(out io.Writer) {
-				cli.PrintNoUndo(out, "the statement ends when the node is heard again")
+			return cmdutil.SendWrite(cmd, g, call, "Confirmed as stopped: "+names+".", func(out io.Writer) {
+				cmdutil.PrintNoUndo(out, "the statement ends when the node is heard again")
 			})
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddYesFlag(c, &yes)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 

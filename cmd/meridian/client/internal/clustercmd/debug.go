@@ -11,12 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func debugCommand(g *cli.GlobalFlags) *cobra.Command {
+func debugCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var seconds int
 	c := &cobra.Command{
 		Use:   "debug [FILE]",
@@ -50,13 +50,13 @@ FILE must not exist. The default is meridian-debug-TIME.tar.gz; use - for standa
 				return err
 			}
 
-			fmt.Fprintf(cmd.ErrOrStderr(), "Profiling the node for %s.\n", cli.CountText(seconds, "second"))
+			fmt.Fprintf(cmd.ErrOrStderr(), "Profiling the node for %s.\n", cmdutil.CountText(seconds, "second"))
 			archive, err := fetchDebugArchive(cmd.Context(), conn, seconds)
 			if err != nil {
 				return err
 			}
 			if file == "-" {
-				_, err = cli.UnescapedWriter(cmd.OutOrStdout()).Write(archive)
+				_, err = cmdutil.UnescapedWriter(cmd.OutOrStdout()).Write(archive)
 				return err
 			}
 
@@ -79,7 +79,7 @@ FILE must not exist. The default is meridian-debug-TIME.tar.gz; use - for standa
 // checkDebugDestination returns an error if the archive cannot or must not go to file, so that nobody waits in vain.
 func checkDebugDestination(cmd *cobra.Command, file string) error {
 	switch _, err := os.Lstat(file); {
-	case file == "-" && cli.IsTerminal(cmd.OutOrStdout()):
+	case file == "-" && cmdutil.IsTerminal(cmd.OutOrStdout()):
 		return errors.New("cannot write an archive to a terminal: give a file name or redirect standard output")
 	case file == "-":
 		return nil
@@ -96,12 +96,12 @@ func checkDebugDestination(cmd *cobra.Command, file string) error {
 }
 
 // fetchDebugArchive has a node profile itself, and returns the archive.
-func fetchDebugArchive(ctx context.Context, conn *cli.Connection, seconds int) ([]byte, error) {
+func fetchDebugArchive(ctx context.Context, conn *cmdutil.Connection, seconds int) ([]byte, error) {
 	conn.DisableFailover() // another node's archive would mislead
 	conn.ExtendTimeout(ctx, time.Minute)
 	res, err := conn.GetDebugArchive(ctx, &api.GetDebugArchiveParams{Seconds: seconds})
 	if err == nil && res.StatusCode >= 300 {
-		_, err = cli.ReadResponse(res, nil)
+		_, err = cmdutil.ReadResponse(res, nil)
 	}
 	if err != nil {
 		return nil, err

@@ -6,7 +6,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -101,13 +101,13 @@ func printEdgeSummary(w io.Writer, s api.ClusterStatus, listed []api.MemberStatu
 		return
 	}
 
-	text := fmt.Sprintf("%s, %d with a problem", cli.CountText(edges, "edge"), troubled)
+	text := fmt.Sprintf("%s, %d with a problem", cmdutil.CountText(edges, "edge"), troubled)
 	if hidden := len(s.Members) - len(listed); hidden > 0 {
 		text += fmt.Sprintf("; --verbose lists %d more", hidden)
 	}
 	fmt.Fprintln(w, text)
 
 	if len(silentEdges) > 0 && s.Leader != "" { // without a leader, this node may be the one that is cut off
-		fmt.Fprintf(w, "drains wait for %s; %s\n", cli.CountText(len(silentEdges), "silent edge"), tail.ConfirmAdvice(silentEdges))
+		fmt.Fprintf(w, "drains wait for %s; %s\n", cmdutil.CountText(len(silentEdges), "silent edge"), tail.ConfirmAdvice(silentEdges))
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -25,10 +25,10 @@ const (
 	passphrasePoll = 250 * time.Millisecond
 )
 
-func clusterPassphraseCommand(g *cli.GlobalFlags) *cobra.Command {
-	var source cli.PassphraseSource
+func clusterPassphraseCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var source cmdutil.PassphraseSource
 	var yes bool
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "change-passphrase",
 		Short: "Change the backup passphrase on all nodes",
@@ -74,11 +74,11 @@ Keep it for the backups that it opens.`,
 			if done, err := dryRun.Preview(cmd, g, conn, send, impact); done || err != nil {
 				return err
 			}
-			if err := cli.Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
+			if err := cmdutil.Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 				return err
 			}
 
-			if result.Written, _, err = cli.Decode[api.Written](cli.ReadResponse(send())); err != nil {
+			if result.Written, _, err = cmdutil.Decode[api.Written](cmdutil.ReadResponse(send())); err != nil {
 				return err
 			}
 			return result.print(cmd, g, conn)
@@ -88,9 +88,9 @@ Keep it for the backups that it opens.`,
 	source.AddFileFlag(c)
 	c.Flag("passphrase-file").Usage = "read the new passphrase from this file"
 	c.Flags().BoolVar(&source.Prompt, "passphrase", false, "prompt for the new passphrase")
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddYesFlag(c, &yes)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
@@ -101,7 +101,7 @@ type passphraseResult struct {
 }
 
 // print prints the result, and then waits for the nodes. A generated passphrase is alone on standard output.
-func (r passphraseResult) print(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection) error {
+func (r passphraseResult) print(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection) error {
 	out := cmd.OutOrStdout()
 	structured, err := g.PrintStructuredValue(out, r)
 	switch {
@@ -134,23 +134,23 @@ func (r passphraseResult) print(cmd *cobra.Command, g *cli.GlobalFlags, conn *cl
 	}
 
 	for _, use := range slices.Sorted(maps.Keys(edgesByUse)) {
-		fmt.Fprintf(out, "  %s: %s\n", cli.EdgeList(edgesByUse[use]), use)
+		fmt.Fprintf(out, "  %s: %s\n", cmdutil.EdgeList(edgesByUse[use]), use)
 	}
 
-	cli.PrintNoUndo(out, "a replaced passphrase only opens old backups")
+	cmdutil.PrintNoUndo(out, "a replaced passphrase only opens old backups")
 	return nil
 }
 
 // awaitNewPassphrase returns the members once the reachable ones have written a new backup, or passphraseWait has passed.
 // index is that of the change.
-func awaitNewPassphrase(ctx context.Context, conn *cli.Connection, index uint64) ([]api.MemberStatus, error) {
+func awaitNewPassphrase(ctx context.Context, conn *cmdutil.Connection, index uint64) ([]api.MemberStatus, error) {
 	pending := func(m api.MemberStatus) bool {
 		return m.Reachable && m.Backups != nil && (m.Applied < index || !m.Backups.Current)
 	}
 	deadline := time.Now().Add(passphraseWait)
 
 	for {
-		status, err := cli.FetchCluster(ctx, conn)
+		status, err := cmdutil.FetchCluster(ctx, conn)
 		if err != nil || !slices.ContainsFunc(status.Members, pending) || time.Now().After(deadline) {
 			return status.Members, err
 		}

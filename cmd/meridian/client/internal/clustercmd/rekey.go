@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -26,7 +26,7 @@ const (
 	backupWait    = 30 * time.Second // for the scheduled backups that follow a rekey
 )
 
-func clusterRekeyCommand(g *cli.GlobalFlags) *cobra.Command {
+func clusterRekeyCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use:   "rekey",
@@ -81,8 +81,8 @@ that one instead of starting another.`,
 	}
 
 	c.Flags().Bool("dry-run", false, "show the members, the steps and what a thief would still know")
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
+	cmdutil.AddYesFlag(c, &yes)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
@@ -98,14 +98,14 @@ type rekeyResult struct {
 type rekey struct {
 	rekeyResult
 	cmd        *cobra.Command
-	conn       *cli.Connection
+	conn       *cmdutil.Connection
 	out        io.Writer // for text
 	structured bool      // the result is printed as JSON or YAML
 }
 
 // fetch updates the status, unless the node that answers is behind an earlier one.
 func (r *rekey) fetch(ctx context.Context) error {
-	status, _, err := cli.Decode[api.RekeyStatus](cli.ReadResponse(r.conn.GetRekey(ctx)))
+	status, _, err := cmdutil.Decode[api.RekeyStatus](cmdutil.ReadResponse(r.conn.GetRekey(ctx)))
 	if err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func (r *rekey) run(yes bool) error {
 		}
 
 		printRekeyRisks(r.out, r.conn, r.Exposed)
-		if err := cli.Confirm(r.cmd, yes, rekeyImpact); err != nil {
+		if err := cmdutil.Confirm(r.cmd, yes, rekeyImpact); err != nil {
 			return err
 		}
 	}
@@ -181,7 +181,7 @@ func (r *rekey) run(yes bool) error {
 	context.AfterFunc(ctx, stop)
 
 	if r.Running {
-		fmt.Fprintf(r.out, "Following the rekey that %s began at %s.\n", r.StartedBy, cli.FormatTime(r.StartedAt))
+		fmt.Fprintf(r.out, "Following the rekey that %s began at %s.\n", r.StartedBy, cmdutil.FormatTime(r.StartedAt))
 	} else if err := r.start(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}
@@ -221,15 +221,15 @@ func (r *rekey) start(ctx context.Context) error {
 	}
 
 	replaced := r.Replaces
-	_, err := cli.ReadResponse(r.conn.StartRekey(ctx, nil, request))
-	if _, refused := errors.AsType[*cli.APIError](err); refused && !cli.IsErrorKind(err, "unauthenticated") {
+	_, err := cmdutil.ReadResponse(r.conn.StartRekey(ctx, nil, request))
+	if _, refused := errors.AsType[*cmdutil.APIError](err); refused && !cmdutil.IsErrorKind(err, "unauthenticated") {
 		r.Token = ""
 		return fmt.Errorf("%w\nNothing was changed, so keep your old token", err)
 	}
 
 	r.conn.UseToken(r.Token)
 	if err != nil { // the new token works exactly if the rekey has started
-		if err := r.await(ctx, cli.RetryFor, func() bool { return true }); err != nil {
+		if err := r.await(ctx, cmdutil.RetryFor, func() bool { return true }); err != nil {
 			return fmt.Errorf("the rekey may or may not have started, so keep both tokens. It has if meridian cluster status "+
 				"accepts the new one; otherwise run this command again.\nThe last check failed: %v", err)
 		}
@@ -261,7 +261,7 @@ func (r *rekey) follow(ctx context.Context) error {
 			since = time.Now()
 		}
 
-		if pending := cli.ShortList(r.Pending); r.Running && pending != named && time.Since(since) > 3*time.Second {
+		if pending := cmdutil.ShortList(r.Pending); r.Running && pending != named && time.Since(since) > 3*time.Second {
 			fmt.Fprintf(r.out, "  waiting for %s\n", cmp.Or(pending, "the leader"))
 			named = pending
 		}

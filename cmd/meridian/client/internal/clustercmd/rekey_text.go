@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -36,7 +36,7 @@ func printRekeyStep(out io.Writer, i int) {
 // printRekeyMembers prints who would get the new keys.
 func printRekeyMembers(out io.Writer, s api.RekeyStatus) {
 	if s.Generation > 0 {
-		fmt.Fprintf(out, "The last rekey finished at %s.\n", cli.FormatTime(s.FinishedAt))
+		fmt.Fprintf(out, "The last rekey finished at %s.\n", cmdutil.FormatTime(s.FinishedAt))
 	}
 
 	var rows [][]string
@@ -45,11 +45,11 @@ func printRekeyMembers(out io.Writer, s api.RekeyStatus) {
 		if m.Silent {
 			reached = "no"
 		}
-		rows = append(rows, []string{m.Node, cli.OrDash(m.Region), m.Role, m.Cluster, reached})
+		rows = append(rows, []string{m.Node, cmdutil.OrDash(m.Region), m.Role, m.Cluster, reached})
 	}
 
 	fmt.Fprintln(out, "These members get the new keys, so check that each is yours, and in your hands:")
-	cli.PrintTable(out, []string{"NODE", "REGION", "ROLE", "ADDRESS", "REACHED"}, rows)
+	cmdutil.PrintTable(out, []string{"NODE", "REGION", "ROLE", "ADDRESS", "REACHED"}, rows)
 
 	var silentEdges []string
 	for _, m := range s.Members {
@@ -65,11 +65,11 @@ func printRekeyMembers(out io.Writer, s api.RekeyStatus) {
 
 	if len(silentEdges) > 0 {
 		fmt.Fprintf(out, "warning: no answer from %s. A silent edge gets the new keys when it returns. If one may be in other hands, "+
-			"first run meridian cluster remove EDGE\n", cli.EdgeList(silentEdges))
+			"first run meridian cluster remove EDGE\n", cmdutil.EdgeList(silentEdges))
 	}
 	if s.LeftOut > 0 {
 		fmt.Fprintf(out, "warning: the rekey removes %s that did not rejoin after meridian recover. Such a node stops serving DNS\n"+
-			"when it returns, and must join with an empty data directory. First wait for any that you want to keep.\n", cli.CountText(s.LeftOut, "node"))
+			"when it returns, and must join with an empty data directory. First wait for any that you want to keep.\n", cmdutil.CountText(s.LeftOut, "node"))
 	}
 	fmt.Fprintln(out)
 }
@@ -90,7 +90,7 @@ func rekeyOrder(members []api.RekeyMember) []api.RekeyMember {
 }
 
 // printRekeyRisks warns of the ways in which a thief could get the new keys too.
-func printRekeyRisks(out io.Writer, conn *cli.Connection, exposed []api.Exposure) {
+func printRekeyRisks(out io.Writer, conn *cmdutil.Connection, exposed []api.Exposure) {
 	var admins, addresses []string
 	for _, e := range exposed {
 		for _, item := range e.Items {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -25,7 +25,7 @@ import (
 type restoreJob struct {
 	access, controls, force, yes bool
 	skipAccess                   bool // --access=false was given
-	passphrase                   cli.PassphraseSource
+	passphrase                   cmdutil.PassphraseSource
 
 	file           *os.File
 	size           int64
@@ -33,7 +33,7 @@ type restoreJob struct {
 	passphraseText string
 }
 
-func restoreCommand(g *cli.GlobalFlags) *cobra.Command {
+func restoreCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	r := &restoreJob{}
 	var dryRun bool
 	c := &cobra.Command{
@@ -57,7 +57,7 @@ rules.`,
 		Example: `  meridian restore meridian.backup --dry-run
   meridian restore meridian.backup --reason "bad import at 03:00"
   meridian restore meridian.backup --passphrase-file passphrase --addr http://192.0.2.53:8080`,
-		Args: cli.ExactlyOneArg("FILE", "a backup, or - for standard input"),
+		Args: cmdutil.ExactlyOneArg("FILE", "a backup, or - for standard input"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := r.open(cmd, args[0]); err != nil {
 				return err
@@ -79,7 +79,7 @@ rules.`,
 					return err
 				}
 				fmt.Fprintf(cmd.OutOrStdout(), "The backup is %s.\n", r.header)
-				cli.PrintPlan(cmd.OutOrStdout(), plan)
+				cmdutil.PrintPlan(cmd.OutOrStdout(), plan)
 				return nil
 			}
 			return r.restore(cmd, g, conn, plan, planned.Revision())
@@ -90,10 +90,10 @@ rules.`,
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes and their effect on clients")
 	c.Flags().BoolVar(&r.access, "access", false, "also restore tokens, users, TSIG keys and OIDC settings, and keep newer ones (default: only on a new cluster)")
 	c.Flags().BoolVar(&r.controls, "controls", true, "restore the backup's drains, shares and forced states")
-	c.Flags().BoolVar(&r.force, "force", false, cli.ForceUsage)
-	cli.AddYesFlag(c, &r.yes)
-	cli.AddReasonFlag(c, g)
-	cli.AddOverrideFlag(c, g)
+	c.Flags().BoolVar(&r.force, "force", false, cmdutil.ForceUsage)
+	cmdutil.AddYesFlag(c, &r.yes)
+	cmdutil.AddReasonFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 	return c
 }
 
@@ -114,8 +114,8 @@ func (r *restoreJob) open(cmd *cobra.Command, name string) (err error) {
 	if err == nil {
 		r.passphraseText, err = r.passphrase.Read(cmd)
 	}
-	if err == nil && r.header.Lock != nil && r.passphraseText == "" && cli.IsTerminal(cmd.InOrStdin()) {
-		r.passphraseText, err = cli.PromptHidden(cmd, "Backup passphrase (leave empty if you do not have it)")
+	if err == nil && r.header.Lock != nil && r.passphraseText == "" && cmdutil.IsTerminal(cmd.InOrStdin()) {
+		r.passphraseText, err = cmdutil.PromptHidden(cmd, "Backup passphrase (leave empty if you do not have it)")
 	}
 	if err != nil {
 		r.file.Close()
@@ -143,7 +143,7 @@ func spoolToTempFile(in io.Reader) (*os.File, error) {
 }
 
 // plan previews the restore.
-func (r *restoreJob) plan(cmd *cobra.Command, conn *cli.Connection) (api.ConfigResult, *cli.Response, error) {
+func (r *restoreJob) plan(cmd *cobra.Command, conn *cmdutil.Connection) (api.ConfigResult, *cmdutil.Response, error) {
 	r.skipAccess = cmd.Flags().Changed("access") && !r.access
 	if r.skipAccess {
 		if err := conn.CheckVersion(cmd.Context()); err != nil { // the oldest nodes ignore skipAccess
@@ -154,7 +154,7 @@ func (r *restoreJob) plan(cmd *cobra.Command, conn *cli.Connection) (api.ConfigR
 }
 
 // send uploads the backup to restore it, or to preview the restore if params.DryRun is set.
-func (r *restoreJob) send(cmd *cobra.Command, conn *cli.Connection, params *api.RestoreParams) (api.ConfigResult, *cli.Response, error) {
+func (r *restoreJob) send(cmd *cobra.Command, conn *cmdutil.Connection, params *api.RestoreParams) (api.ConfigResult, *cmdutil.Response, error) {
 	conn.ExtendTimeout(cmd.Context(), 15*time.Minute)
 	params.Access = r.access
 	params.Controls = &r.controls
@@ -164,7 +164,7 @@ func (r *restoreJob) send(cmd *cobra.Command, conn *cli.Connection, params *api.
 		params.SkipAccess = &r.skipAccess
 	}
 
-	p, stop := cli.StartProgress(cmd.ErrOrStderr(), func(numBytes int64, seconds int) string {
+	p, stop := cmdutil.StartProgress(cmd.ErrOrStderr(), func(numBytes int64, seconds int) string {
 		if numBytes < r.size {
 			return fmt.Sprintf("%s of %s uploaded", formatSize(numBytes), formatSize(r.size))
 		}
@@ -176,7 +176,7 @@ func (r *restoreJob) send(cmd *cobra.Command, conn *cli.Connection, params *api.
 		p.Transferred.Store(0)
 		return io.NopCloser(io.TeeReader(io.NewSectionReader(r.file, 0, r.size), p)), nil
 	}
-	result, response, err := cli.Decode[api.ConfigResult](cli.ReadResponse(conn.RestoreWithBody(cmd.Context(), params, "application/octet-stream", nil, func(_ context.Context, req *http.Request) error {
+	result, response, err := cmdutil.Decode[api.ConfigResult](cmdutil.ReadResponse(conn.RestoreWithBody(cmd.Context(), params, "application/octet-stream", nil, func(_ context.Context, req *http.Request) error {
 		req.GetBody, req.ContentLength = body, r.size // GetBody allows a retry at another node
 		return nil
 	})))
@@ -203,21 +203,21 @@ func hideNewControlIDs(edits []api.Edit) {
 
 // restore confirms and applies a planned restore, and prints the result. It fails if the cluster is no longer at
 // revision.
-func (r *restoreJob) restore(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, plan api.ConfigResult, revision string) error {
-	if why := cli.WarningsWithCode(message.NeedsForce, plan); len(why) > 0 {
+func (r *restoreJob) restore(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, plan api.ConfigResult, revision string) error {
+	if why := cmdutil.WarningsWithCode(message.NeedsForce, plan); len(why) > 0 {
 		return errors.New(why[0])
 	}
 
 	out := cmd.OutOrStdout()
 	before, saved, empty := r.backUpCurrentState(cmd, conn, plan)
-	if impact := r.confirmationText(plan, cli.IsTerminal(cmd.InOrStdin())); impact != "" && !empty {
-		if err := cli.Confirm(cmd, r.yes, cli.ProtectionWarnings(plan)+impact); err != nil {
+	if impact := r.confirmationText(plan, cmdutil.IsTerminal(cmd.InOrStdin())); impact != "" && !empty {
+		if err := cmdutil.Confirm(cmd, r.yes, cmdutil.ProtectionWarnings(plan)+impact); err != nil {
 			return err
 		}
 	}
 
 	result, answer, err := r.send(cmd, conn, &api.RestoreParams{IfMatch: revision})
-	if cli.IsErrorKind(err, "stale") {
+	if cmdutil.IsErrorKind(err, "stale") {
 		return errors.Join(err, errors.New("someone else made a change to the cluster after this restore was planned, so nothing was restored; preview again with --dry-run"))
 	}
 	if err != nil {
@@ -229,14 +229,14 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.C
 
 	if len(plan.Changes) == 0 {
 		fmt.Fprintf(out, "No changes: the cluster already matches the backup %s.\n", r.header)
-		cli.PrintWarnings(out, result.Warnings)
+		cmdutil.PrintWarnings(out, result.Warnings)
 		return nil
 	}
 
 	const maxChanges = 20
-	cli.PrintChanges(out, cli.LineWidth(out), plan.Changes[:min(len(plan.Changes), maxChanges)])
+	cmdutil.PrintChanges(out, cmdutil.LineWidth(out), plan.Changes[:min(len(plan.Changes), maxChanges)])
 	if more := len(plan.Changes) + plan.More - maxChanges; more > 0 {
-		fmt.Fprintf(out, "and %s (--dry-run lists up to 1,000)\n", cli.CountText(more, "more change"))
+		fmt.Fprintf(out, "and %s (--dry-run lists up to 1,000)\n", cmdutil.CountText(more, "more change"))
 	}
 
 	fmt.Fprintf(out, "Restored the backup %s, as revision %d.\n", r.header, result.Revision)
@@ -247,11 +247,11 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.C
 
 	switch {
 	case empty:
-		cli.PrintNoUndo(out, "the cluster was empty before")
+		cmdutil.PrintNoUndo(out, "the cluster was empty before")
 	case saved:
-		cli.PrintUndo(out, "restore", before, "--force")
+		cmdutil.PrintUndo(out, "restore", before, "--force")
 	default:
-		cli.PrintNoUndo(out, "the previous state could not be saved; try meridian rollback")
+		cmdutil.PrintNoUndo(out, "the previous state could not be saved; try meridian rollback")
 	}
 
 	return nil
@@ -262,23 +262,23 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.C
 func (r *restoreJob) confirmationText(plan api.ConfigResult, terminal bool) string {
 	var lines []string
 	if terminal {
-		lines = slices.Concat(cli.WarningsWithCode(message.BackupRetired, plan),
-			cli.WarningsWithCode(message.OwnedChanged, plan), cli.WarningsWithCode(message.NameserverMoved, plan))
+		lines = slices.Concat(cmdutil.WarningsWithCode(message.BackupRetired, plan),
+			cmdutil.WarningsWithCode(message.OwnedChanged, plan), cmdutil.WarningsWithCode(message.NameserverMoved, plan))
 	}
 
-	if gone := cli.DeletionSummary(plan); gone != "" {
+	if gone := cmdutil.DeletionSummary(plan); gone != "" {
 		lines = append(lines, "This deletes "+gone+".")
 	}
 	if plan.Deletes != nil && plan.Deletes.RecordSets > 0 {
-		lines = append(lines, "This deletes "+cli.CountText(plan.Deletes.RecordSets, "set")+" of records that the backup does not have.")
+		lines = append(lines, "This deletes "+cmdutil.CountText(plan.Deletes.RecordSets, "set")+" of records that the backup does not have.")
 	}
-	return strings.Join(append(lines, cli.WarningsWithCode(message.ControlBack, plan)...), "\n")
+	return strings.Join(append(lines, cmdutil.WarningsWithCode(message.ControlBack, plan)...), "\n")
 }
 
 // backUpCurrentState saves a backup of the cluster so that the restore can be undone. empty reports that this backup
 // has no zones or services.
-func (r *restoreJob) backUpCurrentState(cmd *cobra.Command, conn *cli.Connection, plan api.ConfigResult) (file string, saved, empty bool) {
-	dir, err := cli.UndoDir()
+func (r *restoreJob) backUpCurrentState(cmd *cobra.Command, conn *cmdutil.Connection, plan api.ConfigResult) (file string, saved, empty bool) {
+	dir, err := cmdutil.UndoDir()
 	if err != nil || len(plan.Changes) == 0 {
 		return "", false, false
 	}

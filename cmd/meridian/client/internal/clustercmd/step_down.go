@@ -10,13 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func clusterStepDownCommand(g *cli.GlobalFlags) *cobra.Command {
+func clusterStepDownCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var to string
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "step-down",
 		Short: "Move the lead to another node",
@@ -34,7 +34,7 @@ not caught up, and during a database switchover.`,
 				return err
 			}
 
-			status, err := cli.FetchCluster(cmd.Context(), conn)
+			status, err := cmdutil.FetchCluster(cmd.Context(), conn)
 			if err != nil {
 				return err
 			}
@@ -59,7 +59,7 @@ not caught up, and during a database switchover.`,
 			}
 
 			conn.ExtendTimeout(cmd.Context(), time.Minute)
-			moved, r, err := cli.Decode[api.LeaderChange](cli.ReadResponse(call()))
+			moved, r, err := cmdutil.Decode[api.LeaderChange](cmdutil.ReadResponse(call()))
 			if err != nil {
 				return err
 			}
@@ -74,16 +74,16 @@ not caught up, and during a database switchover.`,
 				return nil
 			}
 			fmt.Fprintf(out, "%s is now the leader, replacing %s.\n", moved.Leader, moved.Previous)
-			cli.PrintUndo(out, "cluster", "step-down", "--to", moved.Previous)
+			cmdutil.PrintUndo(out, "cluster", "step-down", "--to", moved.Previous)
 			return nil
 		},
 	}
 
 	c.Flags().StringVar(&to, "to", "", "the node that takes over (default: the voter with the best links)")
 	_ = c.RegisterFlagCompletionFunc("to", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) { // fails only for an unknown flag
-		return cli.CompleteArgs(g, cli.MemberNames)(cmd, nil, prefix)
+		return cmdutil.CompleteArgs(g, cmdutil.MemberNames)(cmd, nil, prefix)
 	})
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }

@@ -9,15 +9,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func clusterUpgradeCommand(g *cli.GlobalFlags) *cobra.Command {
+func clusterUpgradeCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var yes bool
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "upgrade",
 		Short: "Enable the new version's features once all members run it",
@@ -39,7 +39,7 @@ An edge that is off holds back no upgrade after meridian cluster confirm-stopped
 				return err
 			}
 
-			status, err := cli.FetchCluster(cmd.Context(), conn)
+			status, err := cmdutil.FetchCluster(cmd.Context(), conn)
 			if err != nil {
 				return err
 			}
@@ -49,7 +49,7 @@ An edge that is off holds back no upgrade after meridian cluster confirm-stopped
 				return errors.New("this node runs an older version or is not in a cluster, so it cannot enable new cluster features: upgrade it, or choose another node with --addr")
 			}
 			if len(f.Behind) > 0 {
-				return fmt.Errorf("these members still run an older version: %s. Upgrade them first%s", cli.ShortList(f.Behind), removalAdvice(status))
+				return fmt.Errorf("these members still run an older version: %s. Upgrade them first%s", cmdutil.ShortList(f.Behind), removalAdvice(status))
 			}
 			if f.Able == f.Level {
 				fmt.Fprintf(cmd.OutOrStdout(), "Nothing to do: feature level %d is already the highest this version supports.\n", f.Level)
@@ -57,11 +57,11 @@ An edge that is off holds back no upgrade after meridian cluster confirm-stopped
 			}
 
 			if f.Level < feature.GradualMoves && f.Able >= feature.GradualMoves { // only that level moves clients
-				preview, _, err := cli.Decode[api.UpgradePreview](cli.ReadResponse(conn.PreviewUpgrade(cmd.Context())))
+				preview, _, err := cmdutil.Decode[api.UpgradePreview](cmdutil.ReadResponse(conn.PreviewUpgrade(cmd.Context())))
 				if err != nil {
 					preview.Warnings = []string{"cannot tell whether the upgrade moves the clients of a share: " + err.Error()}
 				}
-				cli.PrintWarnings(cmd.ErrOrStderr(), preview.Warnings)
+				cmdutil.PrintWarnings(cmd.ErrOrStderr(), preview.Warnings)
 			}
 
 			call := func() (*http.Response, error) { return conn.UpgradeCluster(cmd.Context(), nil) }
@@ -69,20 +69,20 @@ An edge that is off holds back no upgrade after meridian cluster confirm-stopped
 			if done, err := dryRun.Preview(cmd, g, conn, call, what); done || err != nil {
 				return err
 			}
-			if err := cli.Confirm(cmd, yes, "This is permanent: "+what+"."); err != nil {
+			if err := cmdutil.Confirm(cmd, yes, "This is permanent: "+what+"."); err != nil {
 				return err
 			}
 
 			activated := fmt.Sprintf("Feature level %d is now active.", f.Able)
-			return cli.SendWrite(cmd, g, call, activated, func(out io.Writer) {
-				cli.PrintNoUndo(out, "nodes can no longer be downgraded")
+			return cmdutil.SendWrite(cmd, g, call, activated, func(out io.Writer) {
+				cmdutil.PrintNoUndo(out, "nodes can no longer be downgraded")
 			})
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddYesFlag(c, &yes)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
@@ -101,7 +101,7 @@ func removalAdvice(s api.ClusterStatus) (text string) {
 
 	if len(edges) > 0 {
 		slices.Sort(edges)
-		text += fmt.Sprintf("\n%s cannot be reached; %s", cli.CountText(len(edges), "edge"), tail.ConfirmAdvice(edges))
+		text += fmt.Sprintf("\n%s cannot be reached; %s", cmdutil.CountText(len(edges), "edge"), tail.ConfirmAdvice(edges))
 	}
 	return text
 }
@@ -114,11 +114,11 @@ func featureLevelText(f api.FeatureStatus) string {
 	text := fmt.Sprintf("feature level %d", f.Level)
 	switch {
 	case len(old) > 0:
-		text += "; to reach the next level, upgrade: " + cli.ShortList(old)
+		text += "; to reach the next level, upgrade: " + cmdutil.ShortList(old)
 	case len(f.Behind) > 0:
-		text += "; the upgrade of " + cli.ShortList(f.Behind) + " is not recorded yet"
+		text += "; the upgrade of " + cmdutil.ShortList(f.Behind) + " is not recorded yet"
 	case f.Able > f.Level && f.RaisedIn != "":
-		text += fmt.Sprintf("; all members support level %d, which activates in %s (or run meridian cluster upgrade)", f.Able, cli.RoundDuration(f.RaisedIn))
+		text += fmt.Sprintf("; all members support level %d, which activates in %s (or run meridian cluster upgrade)", f.Able, cmdutil.RoundDuration(f.RaisedIn))
 	case f.Able > f.Level:
 		text += fmt.Sprintf("; all members support level %d: run meridian cluster upgrade", f.Able)
 	}

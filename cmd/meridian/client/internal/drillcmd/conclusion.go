@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/tail"
@@ -28,25 +28,25 @@ func printConclusion(out io.Writer, report *api.Report) {
 		result = fmt.Sprintf("Drill %s is done. %s", report.Id, result)
 	}
 
-	fmt.Fprintf(out, "\n%s\n", cli.Escape(result))
+	fmt.Fprintf(out, "\n%s\n", cmdutil.Escape(result))
 	printFindings(out, report.Id, c)
 }
 
 // printFindings prints a conclusion without its result.
 func printFindings(out io.Writer, id string, c drill.Conclusion) {
 	for _, text := range c.Warnings {
-		fmt.Fprintln(out, cli.Escape(text))
+		fmt.Fprintln(out, cmdutil.Escape(text))
 	}
 
 	if c.Traffic.Text != "" {
-		fmt.Fprintln(out, cli.Escape(c.Traffic.Text))
+		fmt.Fprintln(out, cmdutil.Escape(c.Traffic.Text))
 	}
 	if c.Traffic.Grade == policy.CheckWarn {
 		fmt.Fprintln(out, `See "Prepare your servers and clients" at /docs/start/prepare on any node.`)
 	}
 
 	if len(c.Unchecked) > 0 {
-		fmt.Fprintf(out, "Not checked: %s.\n", cli.Escape(strings.Join(c.Unchecked, "; ")))
+		fmt.Fprintf(out, "Not checked: %s.\n", cmdutil.Escape(strings.Join(c.Unchecked, "; ")))
 	}
 	fmt.Fprintf(out, "Read the report: meridian drill report %s\n", id)
 }

@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func drillCommand(g *cli.GlobalFlags) *cobra.Command {
+func drillCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "drill",
 		Short: "Run drills and read their reports",
@@ -36,14 +36,14 @@ or an abort condition becomes true. It always ends its own drains and simulated 
 	return c
 }
 
-func drillPlansCommand(g *cli.GlobalFlags) *cobra.Command {
+func drillPlansCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "plans",
 		Short:   "List the drill plans",
 		Example: "  meridian drill plans",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.ListDrillPlans(ctx)
 			}, printPlans)
 		},
@@ -62,10 +62,10 @@ func printPlans(out io.Writer, list api.DrillPlanList) {
 				paused = true
 			}
 		}
-		rows = append(rows, []string{p.Name, drillPlanSummary(&p), cli.OrDash(p.Hold), cli.OrDash(p.Rto), when, cli.OrDash(p.Title)})
+		rows = append(rows, []string{p.Name, drillPlanSummary(&p), cmdutil.OrDash(p.Hold), cmdutil.OrDash(p.Rto), when, cmdutil.OrDash(p.Title)})
 	}
 
-	cli.PrintTable(out, []string{"NAME", "WHAT", "HOLD", "RTO", "SCHEDULE", "TITLE"}, rows)
+	cmdutil.PrintTable(out, []string{"NAME", "WHAT", "HOLD", "RTO", "SCHEDULE", "TITLE"}, rows)
 	if paused {
 		fmt.Fprintln(out, "\nAnother cluster's backup was restored here. If this cluster replaces that one, run as an admin: meridian drill resume")
 	}
@@ -90,8 +90,8 @@ func drillPlanSummary(p *api.DrillPlan) string {
 }
 
 // drillPlanNames lists the drill plans with their titles, for completion.
-func drillPlanNames(ctx context.Context, c *cli.Connection) (names []string) {
-	list, _, err := cli.Decode[api.DrillPlanList](cli.ReadResponse(c.ListDrillPlans(ctx)))
+func drillPlanNames(ctx context.Context, c *cmdutil.Connection) (names []string) {
+	list, _, err := cmdutil.Decode[api.DrillPlanList](cmdutil.ReadResponse(c.ListDrillPlans(ctx)))
 	if err != nil {
 		return nil
 	}
@@ -102,8 +102,8 @@ func drillPlanNames(ctx context.Context, c *cli.Connection) (names []string) {
 }
 
 // activeDrillNames lists the unfinished drill runs, for completion.
-func activeDrillNames(ctx context.Context, c *cli.Connection) (names []string) {
-	list, _, err := cli.Decode[api.DrillList](cli.ReadResponse(c.ListDrills(ctx, cli.OnlyOpen)))
+func activeDrillNames(ctx context.Context, c *cmdutil.Connection) (names []string) {
+	list, _, err := cmdutil.Decode[api.DrillList](cmdutil.ReadResponse(c.ListDrills(ctx, cmdutil.OnlyOpen)))
 	if err != nil {
 		return nil
 	}
@@ -115,7 +115,7 @@ func activeDrillNames(ctx context.Context, c *cli.Connection) (names []string) {
 }
 
 // drillActionCommand returns drill abort or drill approve, depending on verb.
-func drillActionCommand(g *cli.GlobalFlags, verb string) *cobra.Command {
+func drillActionCommand(g *cmdutil.GlobalFlags, verb string) *cobra.Command {
 	short := "Stop a drill and roll back its changes"
 	done := "Aborted"
 	undoHint := "start another drill"
@@ -125,11 +125,11 @@ func drillActionCommand(g *cli.GlobalFlags, verb string) *cobra.Command {
 		undoHint = "abort the drill"
 	}
 
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use: verb + " ID", Short: short, Example: "  meridian drill " + verb + " d17",
-		Args:              cli.ExactlyOneArg("ID", "a drill's ID from meridian drill list"),
-		ValidArgsFunction: cli.CompleteArgs(g, activeDrillNames),
+		Args:              cmdutil.ExactlyOneArg("ID", "a drill's ID from meridian drill list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, activeDrillNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -146,18 +146,18 @@ func drillActionCommand(g *cli.GlobalFlags, verb string) *cobra.Command {
 				return err
 			}
 
-			return cli.SendWrite(cmd, g, send, done+" drill "+args[0]+".", func(out io.Writer) {
+			return cmdutil.SendWrite(cmd, g, send, done+" drill "+args[0]+".", func(out io.Writer) {
 				if r, err := getFailover(cmd.Context(), conn, args[0]); err == nil {
 					fmt.Fprintln(out, "That run is a real failover.")
 					printNext(out, r)
 				} else {
-					cli.PrintNoUndo(out, undoHint)
+					cmdutil.PrintNoUndo(out, undoHint)
 				}
 			})
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }

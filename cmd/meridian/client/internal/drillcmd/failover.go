@@ -11,13 +11,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func failoverCommand(g *cli.GlobalFlags) *cobra.Command {
+func failoverCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "failover",
 		Short: "Run a rehearsed plan in a real outage",
@@ -39,14 +39,14 @@ rehearse a plan, use meridian drill.`,
 	return c
 }
 
-func failoverPlansCommand(g *cli.GlobalFlags) *cobra.Command {
+func failoverPlansCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := drillPlansCommand(g)
 	c.Short = "List the plans, which drills and real failovers share"
 	c.Example = "  meridian failover plans"
 	return c
 }
 
-func failoverReportCommand(g *cli.GlobalFlags) *cobra.Command {
+func failoverReportCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := drillReportCommand(g)
 	c.Short = "Show the report of a real or an automatic failover, or list them"
 	c.Long = `Print a report as Markdown, or with --as html, as a self-contained page.
@@ -64,9 +64,9 @@ promotions of databases (p17).`
 	return c
 }
 
-func failoverStartCommand(g *cli.GlobalFlags) *cobra.Command {
+func failoverStartCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var yes, wait bool
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "start PLAN",
 		Short: "Start a real failover",
@@ -78,9 +78,9 @@ safety rules apply. Its other conditions only warn.
 
 --wait follows the run, and exits with 1 if it pauses or is aborted. Ctrl-C only stops watching.`,
 		Example: "  meridian failover start leave-us --dry-run\n  meridian failover start leave-us --reason \"us-east is down\" --wait",
-		Args:    cli.ExactlyOneArg("PLAN", "a plan's name from meridian failover plans"),
+		Args:    cmdutil.ExactlyOneArg("PLAN", "a plan's name from meridian failover plans"),
 
-		ValidArgsFunction: cli.CompleteArgs(g, drillPlanNames),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, drillPlanNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if strings.TrimSpace(g.Reason) == "" && !dryRun.Enabled {
 				return errors.New("a real failover needs a reason for the next person on call; add --reason TEXT")
@@ -102,14 +102,14 @@ safety rules apply. Its other conditions only warn.
 			}
 
 			// With --yes, the cluster decides: it may be repeating a request, or be too busy for a preview.
-			if err := preview(); err != nil && (!yes || cli.IsErrorKind(err, "not-found")) {
+			if err := preview(); err != nil && (!yes || cmdutil.IsErrorKind(err, "not-found")) {
 				return err
 			}
-			if err := cli.Confirm(cmd, yes, "This is a real failover. Its drains stay until you undrain."); err != nil {
+			if err := cmdutil.Confirm(cmd, yes, "This is a real failover. Its drains stay until you undrain."); err != nil {
 				return err
 			}
 
-			created, r, err := cli.Decode[api.DraftWritten](cli.ReadResponse(send()))
+			created, r, err := cmdutil.Decode[api.DraftWritten](cmdutil.ReadResponse(send()))
 			if err != nil {
 				return err
 			}
@@ -124,29 +124,29 @@ safety rules apply. Its other conditions only warn.
 			}
 
 			fmt.Fprintf(out, "Follow it: meridian failover show %s --wait\n", created.Id)
-			cli.PrintNoUndo(out, "an abort keeps its drains, and only meridian undrain returns the clients")
+			cmdutil.PrintNoUndo(out, "an abort keeps its drains, and only meridian undrain returns the clients")
 			return nil
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
-	cli.AddYesFlag(c, &yes)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
+	cmdutil.AddYesFlag(c, &yes)
 	addOverrideFlag(c, g)
 	c.Flags().BoolVar(&wait, "wait", false, waitUsage)
 	return c
 }
 
 // addOverrideFlag adds --override, which holds for the rest of a run.
-func addOverrideFlag(c *cobra.Command, g *cli.GlobalFlags) {
-	cli.AddOverrideFlag(c, g)
+func addOverrideFlag(c *cobra.Command, g *cmdutil.GlobalFlags) {
+	cmdutil.AddOverrideFlag(c, g)
 	c.Flags().Lookup("override").Usage = "let the run's drains break this safety rule (admins only)"
 }
 
 // previewFailover prints what a real run of a plan would do, and returns an error if it would be refused.
-func previewFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, plan string) error {
-	v, _, err := cli.Decode[api.Preflight](cli.ReadResponse(conn.PreviewFailover(cmd.Context(), plan)))
-	if cli.IsErrorKind(err, "unavailable") || cli.IsErrorKind(err, "rate-limited") {
+func previewFailover(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, plan string) error {
+	v, _, err := cmdutil.Decode[api.Preflight](cmdutil.ReadResponse(conn.PreviewFailover(cmd.Context(), plan)))
+	if cmdutil.IsErrorKind(err, "unavailable") || cmdutil.IsErrorKind(err, "rate-limited") {
 		return fmt.Errorf("%w\nTo start without a preview, add --yes", err)
 	}
 	if err != nil {
@@ -159,7 +159,7 @@ func previewFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 	}
 
 	out := g.ProgressOutput(cmd)
-	cli.PrintTableWithin(out, math.MaxInt, []string{"STEP", "WHAT", "EFFECT"}, rows)
+	cmdutil.PrintTableWithin(out, math.MaxInt, []string{"STEP", "WHAT", "EFFECT"}, rows)
 	fmt.Fprintln(out)
 
 	printOutlook(out, v)
@@ -185,7 +185,7 @@ func previewFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 func printOutlook(out io.Writer, v api.Preflight) {
 	switch {
 	case len(v.Effects) > 0:
-		cli.PrintEffects(out, v.Effects)
+		cmdutil.PrintEffects(out, v.Effects)
 	case slices.ContainsFunc(v.Steps, func(st api.DrillStepRun) bool { return st.Kind == policy.StepDrain }):
 		fmt.Fprintln(out, "Its drains change no answer now, but keep clients from returning to their targets.")
 	default:
@@ -199,7 +199,7 @@ func printOutlook(out io.Writer, v api.Preflight) {
 func printCheckWarnings(out io.Writer, checks []api.DrillCheck) {
 	for _, c := range checks {
 		if c.Result != "ok" {
-			cli.PrintWarnings(out, []string{c.Text})
+			cmdutil.PrintWarnings(out, []string{c.Text})
 		}
 	}
 }

@@ -8,18 +8,18 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // A failoverAction sends an operator's decision on a real run.
-type failoverAction func(ctx context.Context, conn *cli.Connection, id string) (*http.Response, error)
+type failoverAction func(ctx context.Context, conn *cmdutil.Connection, id string) (*http.Response, error)
 
 const stepUsage = "the `name` of the step; required if several are paused"
 
-func failoverRetryCommand(g *cli.GlobalFlags) *cobra.Command {
+func failoverRetryCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var params api.RetryDrillStepParams
-	c := failoverActionCommand(g, "retry", "Retrying the step of", func(ctx context.Context, conn *cli.Connection, id string) (*http.Response, error) {
+	c := failoverActionCommand(g, "retry", "Retrying the step of", func(ctx context.Context, conn *cmdutil.Connection, id string) (*http.Response, error) {
 		return conn.RetryDrillStep(ctx, id, &params)
 	})
 
@@ -33,9 +33,9 @@ receiver acts again. meridian failover show says whether the earlier call may ha
 	return c
 }
 
-func failoverSkipCommand(g *cli.GlobalFlags) *cobra.Command {
+func failoverSkipCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var params api.SkipDrillStepParams
-	c := failoverActionCommand(g, "skip", "Skipped the step of", func(ctx context.Context, conn *cli.Connection, id string) (*http.Response, error) {
+	c := failoverActionCommand(g, "skip", "Skipped the step of", func(ctx context.Context, conn *cmdutil.Connection, id string) (*http.Response, error) {
 		return conn.SkipDrillStep(ctx, id, &params)
 	})
 
@@ -47,8 +47,8 @@ running. If its webhook is being called, Meridian hangs up, but the call may sti
 	return c
 }
 
-func failoverAbortCommand(g *cli.GlobalFlags) *cobra.Command {
-	c := failoverActionCommand(g, "abort", "Aborted", func(ctx context.Context, conn *cli.Connection, id string) (*http.Response, error) {
+func failoverAbortCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	c := failoverActionCommand(g, "abort", "Aborted", func(ctx context.Context, conn *cmdutil.Connection, id string) (*http.Response, error) {
 		return conn.AbortDrill(ctx, id, nil)
 	})
 
@@ -56,8 +56,8 @@ func failoverAbortCommand(g *cli.GlobalFlags) *cobra.Command {
 	return c
 }
 
-func failoverApproveCommand(g *cli.GlobalFlags) *cobra.Command {
-	c := failoverActionCommand(g, "approve", "Approved", func(ctx context.Context, conn *cli.Connection, id string) (*http.Response, error) {
+func failoverApproveCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	c := failoverActionCommand(g, "approve", "Approved", func(ctx context.Context, conn *cmdutil.Connection, id string) (*http.Response, error) {
 		return conn.ApproveDrill(ctx, id, nil)
 	})
 
@@ -66,11 +66,11 @@ func failoverApproveCommand(g *cli.GlobalFlags) *cobra.Command {
 }
 
 // failoverActionCommand returns a command that sends a decision, prints done and says what comes next.
-func failoverActionCommand(g *cli.GlobalFlags, verb, done string, act failoverAction) *cobra.Command {
-	var dryRun *cli.DryRunner
+func failoverActionCommand(g *cmdutil.GlobalFlags, verb, done string, act failoverAction) *cobra.Command {
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use: verb + " ID", Example: "  meridian failover " + verb + " d17",
-		Args: failoverID, ValidArgsFunction: cli.CompleteArgs(g, openFailoverNames),
+		Args: failoverID, ValidArgsFunction: cmdutil.CompleteArgs(g, openFailoverNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, id := cmd.Context(), args[0]
 			conn, err := g.Connect()
@@ -87,7 +87,7 @@ func failoverActionCommand(g *cli.GlobalFlags, verb, done string, act failoverAc
 				return err
 			}
 
-			return cli.SendWrite(cmd, g, send, done+" failover "+id+".", func(out io.Writer) {
+			return cmdutil.SendWrite(cmd, g, send, done+" failover "+id+".", func(out io.Writer) {
 				if r, err := getFailover(ctx, conn, id); err == nil && len(r.Next) > 0 {
 					printNext(out, r)
 				} else {
@@ -97,7 +97,7 @@ func failoverActionCommand(g *cli.GlobalFlags, verb, done string, act failoverAc
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -27,7 +27,7 @@ const (
 )
 
 var (
-	failoverID = cli.ExactlyOneArg("ID", "a run's ID from meridian failover list")
+	failoverID = cmdutil.ExactlyOneArg("ID", "a run's ID from meridian failover list")
 
 	errNotReal = errors.New("is a drill, and not a real failover")
 )
@@ -37,15 +37,15 @@ func notReal(id string) error {
 	return fmt.Errorf("%s %w; use meridian drill, as in: meridian drill show %[1]s", id, errNotReal)
 }
 
-func listFailovers(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+func listFailovers(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 	return conn.ListDrills(ctx, func(_ context.Context, req *http.Request) error {
 		req.URL.RawQuery = "real=true"
 		return nil
 	})
 }
 
-func getFailover(ctx context.Context, conn *cli.Connection, id string) (api.Drill, error) {
-	r, _, err := cli.Decode[api.Drill](cli.ReadResponse(conn.GetDrill(ctx, id)))
+func getFailover(ctx context.Context, conn *cmdutil.Connection, id string) (api.Drill, error) {
+	r, _, err := cmdutil.Decode[api.Drill](cmdutil.ReadResponse(conn.GetDrill(ctx, id)))
 	if err == nil && !r.Real {
 		err = notReal(id)
 	}
@@ -53,8 +53,8 @@ func getFailover(ctx context.Context, conn *cli.Connection, id string) (api.Dril
 }
 
 // openFailoverNames lists the real runs that have not ended, for completion.
-func openFailoverNames(ctx context.Context, conn *cli.Connection) (names []string) {
-	list, _, _ := cli.Decode[api.DrillList](cli.ReadResponse(listFailovers(ctx, conn))) // an error leaves it empty
+func openFailoverNames(ctx context.Context, conn *cmdutil.Connection) (names []string) {
+	list, _, _ := cmdutil.Decode[api.DrillList](cmdutil.ReadResponse(listFailovers(ctx, conn))) // an error leaves it empty
 	for _, r := range list.Items {
 		if !r.Over {
 			names = append(names, r.Id+"\t"+r.Plan.Name+" "+string(r.Phase))
@@ -63,32 +63,32 @@ func openFailoverNames(ctx context.Context, conn *cli.Connection) (names []strin
 	return names
 }
 
-func failoverListCommand(g *cli.GlobalFlags) *cobra.Command {
+func failoverListCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List real failovers",
 		Example: "  meridian failover list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, listFailovers, func(out io.Writer, list api.DrillList) {
+			return cmdutil.CallAndPrint(cmd, g, listFailovers, func(out io.Writer, list api.DrillList) {
 				var rows [][]string
 				for _, r := range list.Items {
-					rows = append(rows, []string{r.Id, r.Plan.Name, cli.FormatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor), string(r.Phase), r.Reason})
+					rows = append(rows, []string{r.Id, r.Plan.Name, cmdutil.FormatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor), string(r.Phase), r.Reason})
 				}
-				cli.PrintTable(out, []string{"ID", "PLAN", "STARTED", "BY", "PHASE", "REASON"}, rows)
-				cli.PrintFull(out, list.Full, "runs")
+				cmdutil.PrintTable(out, []string{"ID", "PLAN", "STARTED", "BY", "PHASE", "REASON"}, rows)
+				cmdutil.PrintFull(out, list.Full, "runs")
 				fmt.Fprintln(out, "\nThis lists real failovers, which people start. For automatic failovers, see: meridian incidents")
 			})
 		},
 	}
 }
 
-func failoverShowCommand(g *cli.GlobalFlags) *cobra.Command {
+func failoverShowCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var wait bool
 	c := &cobra.Command{
 		Use: "show ID", Short: "Show a real failover's steps, and what to do next",
 		Example: "  meridian failover show d17\n  meridian failover show d17 --wait",
-		Args:    failoverID, ValidArgsFunction: cli.CompleteArgs(g, openFailoverNames),
+		Args:    failoverID, ValidArgsFunction: cmdutil.CompleteArgs(g, openFailoverNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -106,9 +106,9 @@ func failoverShowCommand(g *cli.GlobalFlags) *cobra.Command {
 }
 
 // showFailover prints a run, what its clients get now, and what to do next.
-func showFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, id string) error {
+func showFailover(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, id string) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	r, res, err := cli.Decode[api.Drill](cli.ReadResponse(conn.GetDrill(ctx, id)))
+	r, res, err := cmdutil.Decode[api.Drill](cmdutil.ReadResponse(conn.GetDrill(ctx, id)))
 	if err != nil {
 		return err
 	}
@@ -133,8 +133,8 @@ func showFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 }
 
 // printApprovalOutlook prints what the rest of a run would do to clients. It prints nothing if the node cannot tell.
-func printApprovalOutlook(ctx context.Context, out io.Writer, conn *cli.Connection, r api.Drill) {
-	v, _, err := cli.Decode[api.Preflight](cli.ReadResponse(conn.PreviewFailover(ctx, r.Plan.Name, func(_ context.Context, req *http.Request) error {
+func printApprovalOutlook(ctx context.Context, out io.Writer, conn *cmdutil.Connection, r api.Drill) {
+	v, _, err := cmdutil.Decode[api.Preflight](cmdutil.ReadResponse(conn.PreviewFailover(ctx, r.Plan.Name, func(_ context.Context, req *http.Request) error {
 		req.URL.RawQuery = "run=" + r.Id
 		return nil
 	})))
@@ -149,8 +149,8 @@ func printApprovalOutlook(ctx context.Context, out io.Writer, conn *cli.Connecti
 
 // printClients prints what clients get now, as the node assesses it. For a run that is done, it first says so, because that
 // is good news only if the services work.
-func printClients(ctx context.Context, out io.Writer, conn *cli.Connection, r api.Drill) {
-	status, _, err := cli.Decode[api.StatusReport](cli.ReadResponse(conn.GetStatus(ctx, nil)))
+func printClients(ctx context.Context, out io.Writer, conn *cmdutil.Connection, r api.Drill) {
+	status, _, err := cmdutil.Decode[api.StatusReport](cmdutil.ReadResponse(conn.GetStatus(ctx, nil)))
 	if err != nil {
 		status.Headline = "not measured, because the status could not be read"
 	}
@@ -190,7 +190,7 @@ func printFailover(out io.Writer, r api.Drill) {
 
 func printFailoverSteps(out io.Writer, r api.Drill) {
 	fmt.Fprintf(out, "%s  real failover with plan %s: %s\n", r.Id, r.Plan.Name, r.Phase)
-	fmt.Fprintf(out, "Started by %s, %s: %s\n\n", cmp.Or(r.ActorName, r.Actor), cli.FormatTime(r.CreatedAt), r.Reason)
+	fmt.Fprintf(out, "Started by %s, %s: %s\n\n", cmp.Or(r.ActorName, r.Actor), cmdutil.FormatTime(r.CreatedAt), r.Reason)
 
 	printDrillSteps(out, r)
 	if slices.ContainsFunc(r.Checks, func(c api.DrillCheck) bool { return c.Result != "ok" }) {
@@ -220,7 +220,7 @@ func printNext(out io.Writer, r api.Drill) {
 
 // followFailover prints a real run's timeline as it grows. It returns nil once the run is done, and an error if it pauses
 // or is aborted. It outlasts the loss of a node, which is likely on such a day.
-func followFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, id string) error {
+func followFailover(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, id string) error {
 	ctx, out := cmd.Context(), g.ProgressOutput(cmd)
 	shown := map[string]bool{}
 	answered := time.Now()
@@ -229,7 +229,7 @@ func followFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection
 		switch {
 		case err == nil:
 			answered = time.Now()
-		case errors.Is(err, errNotReal), !cli.IsTransient(err):
+		case errors.Is(err, errNotReal), !cmdutil.IsTransient(err):
 			return err
 		case time.Since(answered) > followPatience:
 			return fmt.Errorf("%w\nThat does not stop the run. Ask another node: meridian failover show %s --addr URL", err, id)
@@ -287,7 +287,7 @@ func failoverEventText(r api.Drill, n api.DrillNote) string {
 }
 
 // printFailoverEnd prints the result of a run that has ended or paused, and returns an error unless it is done.
-func printFailoverEnd(ctx context.Context, out io.Writer, conn *cli.Connection, r api.Drill) error {
+func printFailoverEnd(ctx context.Context, out io.Writer, conn *cmdutil.Connection, r api.Drill) error {
 	fmt.Fprintln(out)
 	printBypasses(out, r)
 	printClients(ctx, out, conn, r)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -32,7 +32,7 @@ func (f *drillFollower) addFlags(c *cobra.Command) {
 func (f *drillFollower) enabled() bool { return f.wait || f.failOnMiss }
 
 // checkPlan returns an error if the drill has to meet a target but never could, so that it moves no traffic in vain.
-func (f *drillFollower) checkPlan(ctx context.Context, conn *cli.Connection, start drillOptions) error {
+func (f *drillFollower) checkPlan(ctx context.Context, conn *cmdutil.Connection, start drillOptions) error {
 	switch {
 	case !f.failOnMiss:
 		return nil
@@ -42,7 +42,7 @@ func (f *drillFollower) checkPlan(ctx context.Context, conn *cli.Connection, sta
 		return checkHasTarget(&api.DrillPlan{Rto: start.rto}, start.practice)
 	}
 
-	plan, _, err := cli.Decode[api.DrillPlan](cli.ReadResponse(conn.GetDrillPlan(ctx, start.plan)))
+	plan, _, err := cmdutil.Decode[api.DrillPlan](cmdutil.ReadResponse(conn.GetDrillPlan(ctx, start.plan)))
 	if err != nil {
 		return err
 	}
@@ -61,8 +61,8 @@ func checkHasTarget(plan *api.DrillPlan, practice bool) error {
 }
 
 // run follows a run until it ends, and prints its result. It returns an error if the run fails or is aborted, and
-// cli.ErrFound if it had to meet its target and did not.
-func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *cli.Connection, id string) error {
+// cmdutil.ErrFound if it had to meet its target and did not.
+func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *cmdutil.Connection, id string) error {
 	ctx := cmd.Context()
 	r, err := followTimeline(ctx, out, cmd.ErrOrStderr(), conn, id)
 	if err != nil {
@@ -107,14 +107,14 @@ func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *cli.Connect
 		return err
 	}
 	if drill.TargetResult(storedReport(&report)) != drill.TargetMet {
-		return cli.ErrFound
+		return cmdutil.ErrFound
 	}
 	return nil
 }
 
 // followTimeline prints a run's timeline as it grows, and to progress what holds up a step. It returns the run once
 // it has ended.
-func followTimeline(ctx context.Context, out, progress io.Writer, conn *cli.Connection, id string) (api.Drill, error) {
+func followTimeline(ctx context.Context, out, progress io.Writer, conn *cmdutil.Connection, id string) (api.Drill, error) {
 	events := newEventPrinter(out, progress)
 	index := ""
 	for {
@@ -128,7 +128,7 @@ func followTimeline(ctx context.Context, out, progress io.Writer, conn *cli.Conn
 			return nil
 		}
 
-		r, res, err := cli.Decode[api.Drill](cli.ReadResponse(conn.GetDrill(ctx, id, query)))
+		r, res, err := cmdutil.Decode[api.Drill](cmdutil.ReadResponse(conn.GetDrill(ctx, id, query)))
 		if err != nil {
 			return r, err
 		}
@@ -146,9 +146,9 @@ func followTimeline(ctx context.Context, out, progress io.Writer, conn *cli.Conn
 }
 
 // awaitReport polls for the report of a run that has ended, for up to reportWait.
-func awaitReport(ctx context.Context, conn *cli.Connection, id string) (api.Report, error) {
+func awaitReport(ctx context.Context, conn *cmdutil.Connection, id string) (api.Report, error) {
 	for deadline := time.Now().Add(reportWait); ; {
-		report, _, err := cli.Decode[api.Report](cli.ReadResponse(conn.GetReport(ctx, id)))
+		report, _, err := cmdutil.Decode[api.Report](cmdutil.ReadResponse(conn.GetReport(ctx, id)))
 		if err == nil || time.Now().After(deadline) {
 			return report, err
 		}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -22,7 +22,7 @@ import (
 // reportMediaTypes maps the values of --as to the media types that the API knows them by.
 var reportMediaTypes = map[string]string{"markdown": "text/markdown", "html": "text/html", "junit": "application/xml"}
 
-func drillReportCommand(g *cli.GlobalFlags) *cobra.Command {
+func drillReportCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var as, kind, plan string
 	var limit int
 	c := &cobra.Command{
@@ -56,7 +56,7 @@ for new connections. Both forms support -o json.`,
 				media = "application/json"
 			}
 
-			r, err := cli.ReadResponse(conn.GetReport(cmd.Context(), args[0], func(_ context.Context, req *http.Request) error {
+			r, err := cmdutil.ReadResponse(conn.GetReport(cmd.Context(), args[0], func(_ context.Context, req *http.Request) error {
 				req.Header.Set("Accept", media)
 				return nil
 			}))
@@ -80,7 +80,7 @@ for new connections. Both forms support -o json.`,
 }
 
 // listReports prints the reports that match the filters. A zero value matches all.
-func listReports(cmd *cobra.Command, g *cli.GlobalFlags, kind, plan string, limit int) error {
+func listReports(cmd *cobra.Command, g *cmdutil.GlobalFlags, kind, plan string, limit int) error {
 	query := url.Values{"kind": {kind}, "plan": {plan}, "limit": {strconv.Itoa(limit)}}
 	maps.DeleteFunc(query, func(name string, _ []string) bool { return !cmd.Flags().Changed(name) })
 
@@ -88,10 +88,10 @@ func listReports(cmd *cobra.Command, g *cli.GlobalFlags, kind, plan string, limi
 		req.URL.RawQuery = query.Encode()
 		return nil
 	}
-	list := func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+	list := func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 		return conn.ListReports(ctx, filter)
 	}
-	return cli.CallAndPrint(cmd, g, list, printDrillReports)
+	return cmdutil.CallAndPrint(cmd, g, list, printDrillReports)
 }
 
 func printDrillReports(out io.Writer, list api.ReportList) {
@@ -102,27 +102,27 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 			target = drill.TargetResult(storedReport(&v))
 		}
 
-		achieved := cli.OrDash(recoveryText(&v))
+		achieved := cmdutil.OrDash(recoveryText(&v))
 		if o := v.Outage; o != nil && o.Total != "" { // a failover is timed from its first failed probe
-			achieved = cli.RoundDuration(o.Total)
+			achieved = cmdutil.RoundDuration(o.Total)
 			if o.AtLeast {
 				achieved = "at least " + achieved
 			}
 			if s := o.Split; s != nil && s.Moved != "" {
-				achieved = fmt.Sprintf("%s, except %s", cli.RoundDuration(s.Moved), strings.Join(s.Lost, ","))
+				achieved = fmt.Sprintf("%s, except %s", cmdutil.RoundDuration(s.Moved), strings.Join(s.Lost, ","))
 			}
 		}
 		if v.Real {
 			v.Result += " (real failover)"
 		}
-		rows = append(rows, []string{v.Id, cli.OrDash(v.Plan), cli.FormatTime(v.At.Ended), MarkPractice(v.Result, v.Practice), cli.OrDash(v.Code), cli.OrDash(v.Rto), achieved, target})
+		rows = append(rows, []string{v.Id, cmdutil.OrDash(v.Plan), cmdutil.FormatTime(v.At.Ended), MarkPractice(v.Result, v.Practice), cmdutil.OrDash(v.Code), cmdutil.OrDash(v.Rto), achieved, target})
 	}
-	cli.PrintTable(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "TARGET"}, rows)
+	cmdutil.PrintTable(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "TARGET"}, rows)
 
 	if list.More {
 		fmt.Fprintln(out, "There are older ones; use --limit.")
 	} else {
-		cli.PrintFull(out, list.Full, "reports")
+		cmdutil.PrintFull(out, list.Full, "reports")
 	}
 }
 

@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
-func drillResumeCommand(g *cli.GlobalFlags) *cobra.Command {
-	var dryRun *cli.DryRunner
+func drillResumeCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "resume",
 		Short: "Resume scheduled drills after a restore",
@@ -30,13 +30,13 @@ were due meanwhile are left out. Requires the admin role.`,
 				return err
 			}
 
-			return cli.SendWrite(cmd, g, send, "Scheduled drills start when they are next due.", func(out io.Writer) {
-				cli.PrintNoUndo(out, "to stop one, remove the schedule from its plan")
+			return cmdutil.SendWrite(cmd, g, send, "Scheduled drills start when they are next due.", func(out io.Writer) {
+				cmdutil.PrintNoUndo(out, "to stop one, remove the schedule from its plan")
 			})
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }

@@ -11,45 +11,45 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func drillListCommand(g *cli.GlobalFlags) *cobra.Command {
+func drillListCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List drill runs",
 		Example: "  meridian drill list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.ListDrills(ctx)
 			}, func(out io.Writer, list api.DrillList) {
 				var rows [][]string
 				for _, r := range list.Items {
 					phase := MarkPractice(phaseText(r, string(r.Phase), ""), r.Practice)
 					rows = append(rows, []string{
-						r.Id, r.Plan.Name, cli.FormatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor),
-						phase, cli.OrDash(r.Code),
-						cli.OrDash(r.Achieved), cli.OrDash(r.TargetResult),
+						r.Id, r.Plan.Name, cmdutil.FormatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor),
+						phase, cmdutil.OrDash(r.Code),
+						cmdutil.OrDash(r.Achieved), cmdutil.OrDash(r.TargetResult),
 					})
 				}
-				cli.PrintTable(out, []string{"ID", "PLAN", "MADE", "BY", "PHASE", "CODE", "RECOVERY", "TARGET"}, rows)
-				cli.PrintFull(out, list.Full, "runs")
+				cmdutil.PrintTable(out, []string{"ID", "PLAN", "MADE", "BY", "PHASE", "CODE", "RECOVERY", "TARGET"}, rows)
+				cmdutil.PrintFull(out, list.Full, "runs")
 			})
 		},
 	}
 }
 
-func drillShowCommand(g *cli.GlobalFlags) *cobra.Command {
+func drillShowCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var follow drillFollower
 	c := &cobra.Command{
 		Use:               "show ID",
 		Short:             "Show a drill's steps, checks and timeline",
 		Example:           "  meridian drill show d17\n  meridian drill show d17 --wait",
-		Args:              cli.ExactlyOneArg("ID", "a drill's ID from meridian drill list"),
-		ValidArgsFunction: cli.CompleteArgs(g, activeDrillNames),
+		Args:              cmdutil.ExactlyOneArg("ID", "a drill's ID from meridian drill list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, activeDrillNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if follow.enabled() {
 				conn, err := g.Connect()
@@ -59,8 +59,8 @@ func drillShowCommand(g *cli.GlobalFlags) *cobra.Command {
 				return follow.run(cmd, cmd.OutOrStdout(), conn, args[0])
 			}
 
-			var conn *cli.Connection
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, c *cli.Connection) (*http.Response, error) {
+			var conn *cmdutil.Connection
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, c *cmdutil.Connection) (*http.Response, error) {
 				conn = c
 				return conn.GetDrill(ctx, args[0])
 			}, func(out io.Writer, r api.Drill) {
@@ -89,9 +89,9 @@ func MarkPractice(text string, practice bool) string {
 
 // printDrillEnd prints the conclusion of a drill. It has none while it runs, if it was skipped, or once newer reports have
 // replaced its own.
-func printDrillEnd(ctx context.Context, out io.Writer, conn *cli.Connection, r api.Drill) {
+func printDrillEnd(ctx context.Context, out io.Writer, conn *cmdutil.Connection, r api.Drill) {
 	if r.Over {
-		if report, _, err := cli.Decode[api.Report](cli.ReadResponse(conn.GetReport(ctx, r.Id))); err == nil {
+		if report, _, err := cmdutil.Decode[api.Report](cmdutil.ReadResponse(conn.GetReport(ctx, r.Id))); err == nil {
 			printConclusion(out, &report)
 			return
 		}
@@ -123,7 +123,7 @@ func printDrill(out io.Writer, r api.Drill) {
 
 // printDrillDetails prints a drill's steps, checks and timeline. verbose is as for printChecks.
 func printDrillDetails(out io.Writer, r api.Drill, verbose bool) {
-	fmt.Fprintf(out, "%s  %s: %s\n%s; started by %s, %s", r.Id, r.Plan.Name, drillPlanSummary(&r.Plan), phaseText(r, string(r.Phase), ""), cmp.Or(r.ActorName, r.Actor), cli.FormatTime(r.CreatedAt))
+	fmt.Fprintf(out, "%s  %s: %s\n%s; started by %s, %s", r.Id, r.Plan.Name, drillPlanSummary(&r.Plan), phaseText(r, string(r.Phase), ""), cmp.Or(r.ActorName, r.Actor), cmdutil.FormatTime(r.CreatedAt))
 	if r.Practice {
 		fmt.Fprint(out, " (practice run)")
 	}
@@ -133,7 +133,7 @@ func printDrillDetails(out io.Writer, r api.Drill, verbose bool) {
 		fmt.Fprintf(out, "%s: %s\n", r.Code, r.Problem)
 	}
 	if !r.Over {
-		fmt.Fprintf(out, "Times out at %s.\n", cli.FormatTimeMillis(r.ExpiresAt))
+		fmt.Fprintf(out, "Times out at %s.\n", cmdutil.FormatTimeMillis(r.ExpiresAt))
 	}
 	for _, text := range stepWaits(r) {
 		fmt.Fprintln(out, text)
@@ -163,9 +163,9 @@ func stepWaits(r api.Drill) (list []string) {
 }
 
 func stepWait(r api.Drill, st api.DrillStepRun) string {
-	until := "until " + cli.FormatTime(st.Until)
+	until := "until " + cmdutil.FormatTime(st.Until)
 	if st.Until.IsZero() {
-		until = "at most until " + cli.FormatTime(r.ExpiresAt)
+		until = "at most until " + cmdutil.FormatTime(r.ExpiresAt)
 	}
 	return fmt.Sprintf("Step %s waits, %s, for %s.", st.Name, until, st.WaitingFor)
 }
@@ -187,9 +187,9 @@ func printDrillSteps(out io.Writer, r api.Drill) {
 		if !st.EndedAt.IsZero() {
 			to = st.EndedAt.UTC().Format("15:04:05")
 		}
-		rows = append(rows, []string{st.Name, strings.TrimSpace(cmp.Or(kindWords[string(st.Kind)], string(st.Kind)) + " " + st.Text), string(st.State), from, to, cli.OrDash(st.Problem)})
+		rows = append(rows, []string{st.Name, strings.TrimSpace(cmp.Or(kindWords[string(st.Kind)], string(st.Kind)) + " " + st.Text), string(st.State), from, to, cmdutil.OrDash(st.Problem)})
 	}
-	cli.PrintTable(out, []string{"STEP", "WHAT", "STATE", "FROM", "TO", "PROBLEM"}, rows)
+	cmdutil.PrintTable(out, []string{"STEP", "WHAT", "STATE", "FROM", "TO", "PROBLEM"}, rows)
 }
 
 // printTimelineEntry prints a line of a drill's timeline. It omits text that only repeats the phase.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -37,18 +37,18 @@ func (o drillOptions) request() api.DrillStart {
 	return body
 }
 
-func drillPreflightCommand(g *cli.GlobalFlags) *cobra.Command {
+func drillPreflightCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var start drillOptions
 	c := &cobra.Command{
 		Use:     "preflight {PLAN | --outage TARGET}",
 		Short:   "Check whether a drill can start now",
 		Long:    "Check whether a drill can start now, and print the checks that did not pass. --verbose\nprints all of them. Only a check that fails keeps a drill from starting.",
 		Example: "  meridian drill preflight weekly\n  meridian drill preflight --outage region/us-east --rto 1m",
-		Args:    planOrOutage(&start), ValidArgsFunction: cli.CompleteArgs(g, drillPlanNames),
+		Args:    planOrOutage(&start), ValidArgsFunction: cmdutil.CompleteArgs(g, drillPlanNames),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			name := cmp.Or(start.plan, "for "+strings.Join(start.outage, ", "))
 			failed := ""
-			err := cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			err := cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				if len(start.outage) > 0 {
 					return conn.PreflightOutage(ctx, &api.PreflightOutageParams{Outage: start.outage, Rto: start.rto})
 				}
@@ -77,10 +77,10 @@ func drillPreflightCommand(g *cli.GlobalFlags) *cobra.Command {
 }
 
 // addOutageFlags adds the flags that take the place of a stored plan.
-func addOutageFlags(c *cobra.Command, g *cli.GlobalFlags, start *drillOptions) {
+func addOutageFlags(c *cobra.Command, g *cmdutil.GlobalFlags, start *drillOptions) {
 	c.PreRunE = func(cmd *cobra.Command, _ []string) error {
-		return cli.ResolveEach(start.outage, func(text string) (string, error) {
-			return g.ResolveTarget(cmd.Context(), text, cli.NamedKinds)
+		return cmdutil.ResolveEach(start.outage, func(text string) (string, error) {
+			return g.ResolveTarget(cmd.Context(), text, cmdutil.NamedKinds)
 		})
 	}
 
@@ -101,7 +101,7 @@ func planOrOutage(start *drillOptions) cobra.PositionalArgs {
 		case len(args) == 1:
 			start.plan = args[0]
 		}
-		return cli.ExactlyOneArg("PLAN", "a plan's name from meridian drill plans, or --outage TARGET")(cmd, args)
+		return cmdutil.ExactlyOneArg("PLAN", "a plan's name from meridian drill plans, or --outage TARGET")(cmd, args)
 	}
 }
 
@@ -118,7 +118,7 @@ func printChecks(out io.Writer, checks []api.DrillCheck, verbose bool) {
 		noun = "other check"
 	}
 	if passed := len(checks) - len(shown); passed > 0 {
-		fmt.Fprintf(out, "%s passed; --verbose lists all.\n", cli.CountText(passed, noun))
+		fmt.Fprintf(out, "%s passed; --verbose lists all.\n", cmdutil.CountText(passed, noun))
 	}
 }
 
@@ -131,13 +131,13 @@ func printPreflightChecks(out io.Writer, checks []api.DrillCheck) {
 		}
 		rows = append(rows, []string{result, c.Name, c.Text})
 	}
-	cli.PrintTableWithin(out, math.MaxInt, []string{"RESULT", "CHECK", "TEXT"}, rows)
+	cmdutil.PrintTableWithin(out, math.MaxInt, []string{"RESULT", "CHECK", "TEXT"}, rows)
 }
 
-func drillStartCommand(g *cli.GlobalFlags) *cobra.Command {
+func drillStartCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var start drillOptions
 	var follow drillFollower
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "start {PLAN | --outage TARGET}",
 		Short: "Start a drill",
@@ -156,7 +156,7 @@ watching. To stop the drill, run meridian drill abort.
 time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 		Example: "  meridian drill start --outage region/us-east --rto 1m --wait\n" +
 			"  meridian drill start weekly --reason \"game day\" --wait\n  meridian drill start weekly --practice\n  meridian drill start weekly --fail-on-missed-target",
-		Args: planOrOutage(&start), ValidArgsFunction: cli.CompleteArgs(g, drillPlanNames),
+		Args: planOrOutage(&start), ValidArgsFunction: cmdutil.CompleteArgs(g, drillPlanNames),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -177,7 +177,7 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 				return err
 			}
 
-			created, r, err := cli.Decode[api.DraftWritten](cli.ReadResponse(send()))
+			created, r, err := cmdutil.Decode[api.DraftWritten](cmdutil.ReadResponse(send()))
 			if err != nil {
 				return err
 			}
@@ -200,15 +200,15 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 			fmt.Fprintf(out, "Started drill %s %s.\n", MarkPractice(created.Id, start.practice), what)
 			if !follow.enabled() {
 				fmt.Fprintf(out, "Follow it: meridian drill show %s --wait\n", created.Id)
-				cli.PrintUndo(out, "drill", "abort", created.Id)
+				cmdutil.PrintUndo(out, "drill", "abort", created.Id)
 				return nil
 			}
 			return follow.run(cmd, out, conn, created.Id)
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	addOutageFlags(c, g, &start)
 	c.Flags().StringVar(&start.hold, "hold", "", "with --outage: the `duration` for which it goes on after new connections have moved (default 1m)")
 	c.Flags().BoolVar(&start.practice, "practice", false, "run the checks and show the schedule without moving traffic")
@@ -217,9 +217,9 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 }
 
 // checkOutage returns an error unless a simulated outage passes its preflight.
-func checkOutage(ctx context.Context, conn *cli.Connection, start drillOptions) error {
+func checkOutage(ctx context.Context, conn *cmdutil.Connection, start drillOptions) error {
 	params := &api.PreflightOutageParams{Outage: start.outage, Rto: start.rto}
-	v, _, err := cli.Decode[api.Preflight](cli.ReadResponse(conn.PreflightOutage(ctx, params)))
+	v, _, err := cmdutil.Decode[api.Preflight](cmdutil.ReadResponse(conn.PreflightOutage(ctx, params)))
 	for _, c := range v.Checks {
 		if c.Result == "fail" {
 			return fmt.Errorf("the drill cannot start: the %s check failed: %s", c.Name, c.Text)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -18,7 +18,7 @@ import (
 const subjectHelp = `SUBJECT is a group of clients: a network (192.0.2.0/24, 2001:db8::/48), a country
 (country/DE) or an autonomous system (asn/64500).`
 
-func latencyCommand(g *cli.GlobalFlags) *cobra.Command {
+func latencyCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "latency",
 		Short: "Report measured latency between clients and regions",
@@ -30,9 +30,9 @@ For bulk uploads use PUT /api/v1/latency, and for browser measurements POST
 	return c
 }
 
-func latencySetCommand(g *cli.GlobalFlags) *cobra.Command {
+func latencySetCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var age string
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "set SUBJECT REGION=MS...",
 		Short: "Set the latency from a group of clients to regions",
@@ -76,24 +76,24 @@ keep their values. Each value expires after --max-age.`,
 				return err
 			}
 
-			before := func(conn *cli.Connection) ([][]string, error) {
+			before := func(conn *cmdutil.Connection) ([][]string, error) {
 				return latencyUndoCommands(cmd.Context(), conn, args[0], body.Measurements)
 			}
-			return sendMeasurements(cmd, g, dryRun, args[1:], fmt.Sprintf("Set %s for %s.", strings.Join(args[1:], ", "), args[0]), before, func(conn *cli.Connection) (*http.Response, error) {
+			return sendMeasurements(cmd, g, dryRun, args[1:], fmt.Sprintf("Set %s for %s.", strings.Join(args[1:], ", "), args[0]), before, func(conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.PutLatency(cmd.Context(), nil, body)
 			})
 		},
-		ValidArgsFunction: completeAssignments(g, 1, cli.NamesAt("regions")),
+		ValidArgsFunction: completeAssignments(g, 1, cmdutil.NamesAt("regions")),
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	c.Flags().StringVar(&age, "max-age", "", "expire the values after this long, 1s to 720h (default 24h)")
 	return c
 }
 
-func latencyForgetCommand(g *cli.GlobalFlags) *cobra.Command {
-	var dryRun *cli.DryRunner
+func latencyForgetCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:     "forget SUBJECT...",
 		Short:   "Delete all latency data for a group of clients",
@@ -110,7 +110,7 @@ func latencyForgetCommand(g *cli.GlobalFlags) *cobra.Command {
 				body.Measurements = append(body.Measurements, m)
 			}
 
-			before := func(conn *cli.Connection) (undoLines [][]string, err error) {
+			before := func(conn *cmdutil.Connection) (undoLines [][]string, err error) {
 				for _, arg := range args {
 					words, err := latencyUndoCommands(cmd.Context(), conn, arg, nil)
 					if err != nil {
@@ -121,26 +121,26 @@ func latencyForgetCommand(g *cli.GlobalFlags) *cobra.Command {
 				return undoLines, nil
 			}
 
-			return sendMeasurements(cmd, g, dryRun, args, "Deleted latency data for "+strings.Join(args, ", ")+".", before, func(conn *cli.Connection) (*http.Response, error) {
+			return sendMeasurements(cmd, g, dryRun, args, "Deleted latency data for "+strings.Join(args, ", ")+".", before, func(conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.PutLatency(cmd.Context(), nil, body)
 			})
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
 // latencyUndoCommands returns the command lines that restore a subject's current latencies after written is stored, or
 // after the subject is deleted if written is nil.
-func latencyUndoCommands(ctx context.Context, conn *cli.Connection, subject string, written []api.Measurement) (undoLines [][]string, err error) {
+func latencyUndoCommands(ctx context.Context, conn *cmdutil.Connection, subject string, written []api.Measurement) (undoLines [][]string, err error) {
 	s, err := feed.ParseLatencySubject(subject)
 	if err != nil {
 		return nil, err
 	}
 
-	page, _, err := cli.Decode[api.LatencyPage](cli.ReadResponse(conn.ListLatency(ctx, &api.ListLatencyParams{Subject: s.String(), Limit: 1})))
+	page, _, err := cmdutil.Decode[api.LatencyPage](cmdutil.ReadResponse(conn.ListLatency(ctx, &api.ListLatencyParams{Subject: s.String(), Limit: 1})))
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func latencyUndoCommands(ctx context.Context, conn *cli.Connection, subject stri
 	for _, l := range page.Items {
 		for _, r := range l.Regions {
 			known[r.Region] = true
-			old = append(old, r.Region+"="+cli.FormatFloat(r.Ms))
+			old = append(old, r.Region+"="+cmdutil.FormatFloat(r.Ms))
 		}
 	}
 

@@ -10,13 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // loadCommand returns meridian load, which reports the load on regions, pools, endpoints and services.
-func loadCommand(g *cli.GlobalFlags) *cobra.Command {
+func loadCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "load",
 		Short: "Report the load on regions, pools, servers and services",
@@ -27,11 +27,11 @@ func loadCommand(g *cli.GlobalFlags) *cobra.Command {
 }
 
 // loadKinds lists the kinds of target that can have a load.
-var loadKinds = cli.Kinds{policy.TargetEndpoint, policy.TargetPool, policy.TargetRegion, policy.TargetService}
+var loadKinds = cmdutil.Kinds{policy.TargetEndpoint, policy.TargetPool, policy.TargetRegion, policy.TargetService}
 
-func loadSetCommand(g *cli.GlobalFlags) *cobra.Command {
+func loadSetCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var age string
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "set TARGET=VALUE...",
 		Short: "Set the load of one or more targets",
@@ -79,31 +79,31 @@ report it again.`,
 				load.Target = target
 			}
 
-			before := func(conn *cli.Connection) ([][]string, error) {
+			before := func(conn *cmdutil.Connection) ([][]string, error) {
 				return loadUndoCommands(cmd.Context(), conn, body.Loads)
 			}
-			return sendMeasurements(cmd, g, dryRun, args, "Set "+strings.Join(args, ", ")+".", before, func(conn *cli.Connection) (*http.Response, error) {
+			return sendMeasurements(cmd, g, dryRun, args, "Set "+strings.Join(args, ", ")+".", before, func(conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.PutLoad(cmd.Context(), nil, body)
 			})
 		},
 		ValidArgsFunction: completeAssignments(g, 0, loadTargetNames),
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	c.Flags().StringVar(&age, "max-age", "", "expire the values after this long, 1s to 24h (default 1m)")
 	return c
 }
 
 // loadUndoCommands returns the command lines that restore the loads which written replaces.
 func loadUndoCommands(
-	ctx context.Context, conn *cli.Connection, written []api.LoadValue,
+	ctx context.Context, conn *cmdutil.Connection, written []api.LoadValue,
 ) (undoLines [][]string, err error) {
-	list, _, err := cli.Decode[api.LoadList](cli.ReadResponse(conn.ListLoad(ctx)))
+	list, _, err := cmdutil.Decode[api.LoadList](cmdutil.ReadResponse(conn.ListLoad(ctx)))
 	words := []string{"load", "set"}
 	for _, l := range list.Items {
 		if slices.ContainsFunc(written, func(v api.LoadValue) bool { return v.Target == l.Target }) {
-			words = append(words, l.Target+"="+cli.FormatFloat(l.Value))
+			words = append(words, l.Target+"="+cmdutil.FormatFloat(l.Value))
 		}
 	}
 
@@ -114,8 +114,8 @@ func loadUndoCommands(
 }
 
 // loadTargetNames lists the targets that can have a reported load, for completion.
-func loadTargetNames(ctx context.Context, c *cli.Connection) (names []string) {
-	for _, n := range cli.TargetNames(ctx, c) {
+func loadTargetNames(ctx context.Context, c *cmdutil.Connection) (names []string) {
+	for _, n := range cmdutil.TargetNames(ctx, c) {
 		if kind := policy.TargetKind(n); kind != policy.TargetProvider && kind != policy.TargetAZ && kind != policy.TargetLabel {
 			names = append(names, n)
 		}

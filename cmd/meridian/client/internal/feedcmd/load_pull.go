@@ -17,7 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -34,7 +34,7 @@ type loadPull struct {
 }
 
 // loadPullCommand returns meridian load pull, which reports the results of a Prometheus query as loads.
-func loadPullCommand(g *cli.GlobalFlags) *cobra.Command {
+func loadPullCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	p := &loadPull{}
 	c := &cobra.Command{
 		Use:   "pull --prometheus URL --query PROMQL --target TARGET",
@@ -96,7 +96,7 @@ func (p *loadPull) validate() error {
 }
 
 // run pulls the loads and prints them, then repeats at each interval until interrupted, unless p.once is set.
-func (p *loadPull) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection) error {
+func (p *loadPull) run(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 
@@ -113,7 +113,7 @@ func (p *loadPull) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connect
 		return err
 	} else if !done {
 		for _, l := range loads {
-			fmt.Fprintf(cmd.OutOrStdout(), "Set %s=%s.\n", l.Target, cli.FormatFloat(l.Value))
+			fmt.Fprintf(cmd.OutOrStdout(), "Set %s=%s.\n", l.Target, cmdutil.FormatFloat(l.Value))
 		}
 	}
 
@@ -134,7 +134,7 @@ func (p *loadPull) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connect
 
 // pull runs the query once and reports its results. It returns the loads that were stored, and why others were not: one
 // stray series must not hold back the rest.
-func (p *loadPull) pull(ctx context.Context, conn *cli.Connection) (stored []api.LoadValue, _ error) {
+func (p *loadPull) pull(ctx context.Context, conn *cmdutil.Connection) (stored []api.LoadValue, _ error) {
 	samples, err := p.fetch(ctx, p.query)
 	if err != nil {
 		return nil, err
@@ -142,13 +142,13 @@ func (p *loadPull) pull(ctx context.Context, conn *cli.Connection) (stored []api
 
 	loads, skipped := p.loads(samples)
 	for len(loads) > 0 {
-		_, err := cli.ReadResponse(conn.PutLoad(ctx, nil, api.LoadPut{Loads: loads}))
+		_, err := cmdutil.ReadResponse(conn.PutLoad(ctx, nil, api.LoadPut{Loads: loads}))
 		if err == nil {
 			break
 		}
 
 		sent := slices.Clone(loads)
-		if refused, ok := errors.AsType[*cli.APIError](err); ok {
+		if refused, ok := errors.AsType[*cmdutil.APIError](err); ok {
 			for _, problem := range refused.Problems {
 				var i int
 				if _, err := fmt.Sscanf(problem.Pointer, "/loads/%d/", &i); err == nil && i >= 0 && i < len(sent) {
@@ -164,7 +164,7 @@ func (p *loadPull) pull(ctx context.Context, conn *cli.Connection) (stored []api
 	}
 
 	if len(skipped) > 0 {
-		return loads, fmt.Errorf("skipped %s of the Prometheus query, which could not be stored as load measurements; the first problem was: %s", cli.CountText(len(skipped), "result"), skipped[0])
+		return loads, fmt.Errorf("skipped %s of the Prometheus query, which could not be stored as load measurements; the first problem was: %s", cmdutil.CountText(len(skipped), "result"), skipped[0])
 	}
 	return loads, nil
 }

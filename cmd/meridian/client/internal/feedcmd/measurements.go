@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -40,14 +40,14 @@ func parseMaxAge(text string) (string, error) {
 
 // sendMeasurements sends a write that has one item per argument, and prints the result. Errors in an item name its
 // argument. before runs first, and returns the command lines that undo the write.
-func sendMeasurements(cmd *cobra.Command, g *cli.GlobalFlags, dryRun *cli.DryRunner, args []string, done string, before func(*cli.Connection) (undo [][]string, err error), put func(*cli.Connection) (*http.Response, error)) error {
+func sendMeasurements(cmd *cobra.Command, g *cmdutil.GlobalFlags, dryRun *cmdutil.DryRunner, args []string, done string, before func(*cmdutil.Connection) (undo [][]string, err error), put func(*cmdutil.Connection) (*http.Response, error)) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	undoLines, err := before(conn)
-	writeOnly := cli.IsErrorKind(err, "forbidden") // an observer may report loads, but not read them
+	writeOnly := cmdutil.IsErrorKind(err, "forbidden") // an observer may report loads, but not read them
 	if err != nil && !writeOnly {
 		return err
 	}
@@ -56,8 +56,8 @@ func sendMeasurements(cmd *cobra.Command, g *cli.GlobalFlags, dryRun *cli.DryRun
 		return err
 	}
 
-	result, r, err := cli.Decode[api.WriteResult](cli.ReadResponse(put(conn)))
-	var refused *cli.APIError
+	result, r, err := cmdutil.Decode[api.WriteResult](cmdutil.ReadResponse(put(conn)))
+	var refused *cmdutil.APIError
 	if errors.As(err, &refused) {
 		for i := range refused.Problems {
 			p := &refused.Problems[i]
@@ -82,20 +82,20 @@ func sendMeasurements(cmd *cobra.Command, g *cli.GlobalFlags, dryRun *cli.DryRun
 	fmt.Fprintln(out, done)
 	g.PrintWriteStatus(out, nil, result.Unpublished, result.Warnings)
 	for _, words := range undoLines {
-		cli.PrintUndo(out, words...)
+		cmdutil.PrintUndo(out, words...)
 	}
 
 	if writeOnly {
-		cli.PrintNoUndo(out, "this token cannot read the previous values")
+		cmdutil.PrintNoUndo(out, "this token cannot read the previous values")
 	} else if len(undoLines) == 0 {
-		cli.PrintNoUndo(out, "there was no previous value; new values expire automatically")
+		cmdutil.PrintNoUndo(out, "there was no previous value; new values expire automatically")
 	}
 	return nil
 }
 
 // completeAssignments completes the NAME= part of arguments such as us-east=12.5, once at least after other arguments
 // are given.
-func completeAssignments(g *cli.GlobalFlags, after int, from cli.CompletionSource) cobra.CompletionFunc {
+func completeAssignments(g *cmdutil.GlobalFlags, after int, from cmdutil.CompletionSource) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) < after || strings.Contains(prefix, "=") {
 			return nil, cobra.ShellCompDirectiveNoFileComp
@@ -104,6 +104,6 @@ func completeAssignments(g *cli.GlobalFlags, after int, from cli.CompletionSourc
 		for i := range names {
 			names[i] += "="
 		}
-		return cli.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+		return cmdutil.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 	}
 }

@@ -14,13 +14,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logfeed"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
+	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/logfeed"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
 // Observe returns meridian observe, which follows access logs and uploads their request counts.
-func Observe(g *cli.GlobalFlags) *cobra.Command {
+func Observe(g *cmdutil.GlobalFlags) *cobra.Command {
 	o := &logfeed.Feed{}
 	c := &cobra.Command{
 		Use:   "observe FILE... --endpoint ENDPOINT",
@@ -66,23 +66,23 @@ container, whose host name changes, set a name that stays the same.`,
 
 // observedServer returns the endpoint's ID for POOL/NAME, or for a name that is no hostname. It fails only for an ambiguous
 // name, because the feed must start while no node answers, or before the server exists.
-func observedServer(ctx context.Context, g *cli.GlobalFlags, conn *cli.Connection, text string) (string, error) {
+func observedServer(ctx context.Context, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, text string) (string, error) {
 	if strings.ContainsAny(text, "/.:") {
-		return cli.WithEndpointKind(text), nil
+		return cmdutil.WithEndpointKind(text), nil
 	}
 	if conn.HostnameTarget(ctx, text) != "" {
 		return text, nil
 	}
 
-	id, err := g.ResolveTarget(ctx, text, cli.Kinds{policy.TargetEndpoint})
-	if errors.Is(err, cli.ErrAmbiguous) {
+	id, err := g.ResolveTarget(ctx, text, cmdutil.Kinds{policy.TargetEndpoint})
+	if errors.Is(err, cmdutil.ErrAmbiguous) {
 		return "", err
 	}
 	return cmp.Or(id, text), nil
 }
 
 // observe checks the flags, and runs the feed until it is interrupted.
-func observe(cmd *cobra.Command, g *cli.GlobalFlags, feed *logfeed.Feed, logs []string) (err error) {
+func observe(cmd *cobra.Command, g *cmdutil.GlobalFlags, feed *logfeed.Feed, logs []string) (err error) {
 	if feed.Endpoint == "" {
 		return errors.New("--endpoint is required to say which server wrote this access log: add --endpoint with an address, a host name or endpoint/POOL/NAME")
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/net/http/httpguts"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/textfile"
 )
@@ -193,7 +193,7 @@ func (p *prometheus) fetch(ctx context.Context, query string) ([]promSample, err
 	case len(body) > maxPrometheusReply:
 		return nil, fmt.Errorf("the result of the query is too large: the limit is %d MiB; %s", maxPrometheusReply>>20, combineAdvice)
 	case json.Unmarshal(body, &reply) != nil || reply.Status == "":
-		return nil, fmt.Errorf("%s returned %s with %s, which is not a query result; check --prometheus, --header and the credentials", p.url.Redacted(), res.Status, cli.QuoteExcerpt(string(body)))
+		return nil, fmt.Errorf("%s returned %s with %s, which is not a query result; check --prometheus, --header and the credentials", p.url.Redacted(), res.Status, cmdutil.QuoteExcerpt(string(body)))
 	}
 
 	// Prometheus 2 puts remarks on a query's style among the warnings.
@@ -204,7 +204,7 @@ func (p *prometheus) fetch(ctx context.Context, query string) ([]promSample, err
 	case reply.IsPartial:
 		return nil, errors.New("the server marks the result as partial, so no load was reported; check its storage nodes")
 	case len(warnings) > 0 && !p.allowWarnings:
-		return nil, fmt.Errorf("the result may be partial, so no load was reported: the server warns %s; if that is harmless, add --allow-warnings", cli.QuoteExcerpt(warnings[0]))
+		return nil, fmt.Errorf("the result may be partial, so no load was reported: the server warns %s; if that is harmless, add --allow-warnings", cmdutil.QuoteExcerpt(warnings[0]))
 	}
 
 	return reply.samples()

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -17,10 +17,10 @@ import (
 )
 
 // signalCommand returns meridian signal, which reports up or down from an external system.
-func signalCommand(g *cli.GlobalFlags) *cobra.Command {
+func signalCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var age, reason string
 	var forget, yes bool
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "signal NAME up|down",
 		Short: "Report up or down from an external system",
@@ -65,11 +65,11 @@ their effect.`,
 			}
 			return sendSignal(cmd, g, args[0], api.SignalPut{Status: api.SignalPutStatus(args[1]), MaxAge: lifetime, Reason: reason}, dryRun)
 		},
-		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("signals"), fixedNames("up", "down")),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.NamesAt("signals"), fixedNames("up", "down")),
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddYesFlag(c, &yes)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddYesFlag(c, &yes)
 	c.Flags().StringVar(&age, "max-age", "", "time until the signal goes stale, 1s to 720h (default 1m)")
 	c.Flags().StringVar(&reason, "reason", "", "reason shown in health and events, up to 200 bytes")
 	c.Flags().BoolVar(&forget, "delete", false, "delete the signal")
@@ -77,7 +77,7 @@ their effect.`,
 }
 
 // deleteSignal deletes a signal, after showing what depends on it and asking for confirmation.
-func deleteSignal(cmd *cobra.Command, g *cli.GlobalFlags, name string, yes bool, dryRun *cli.DryRunner) error {
+func deleteSignal(cmd *cobra.Command, g *cmdutil.GlobalFlags, name string, yes bool, dryRun *cmdutil.DryRunner) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
@@ -100,11 +100,11 @@ func deleteSignal(cmd *cobra.Command, g *cli.GlobalFlags, name string, yes bool,
 	}
 
 	if undoArgs[2] != "--delete" { // the signal exists
-		if err := cli.Confirm(cmd, yes, "This deletes signal "+name+", as if it had never been sent: "+impact+"."); err != nil {
+		if err := cmdutil.Confirm(cmd, yes, "This deletes signal "+name+", as if it had never been sent: "+impact+"."); err != nil {
 			return err
 		}
 	}
-	return sendMeasurements(cmd, g, dryRun, nil, "Deleted signal "+name+".", func(*cli.Connection) ([][]string, error) { return [][]string{undoArgs}, nil }, func(*cli.Connection) (*http.Response, error) { return call() })
+	return sendMeasurements(cmd, g, dryRun, nil, "Deleted signal "+name+".", func(*cmdutil.Connection) ([][]string, error) { return [][]string{undoArgs}, nil }, func(*cmdutil.Connection) (*http.Response, error) { return call() })
 }
 
 // signalImpact describes the monitors, endpoints and services that depend on a signal.
@@ -120,17 +120,17 @@ func signalImpact(cfg *policy.Config, name string) string {
 		return "no monitor uses it"
 	}
 
-	r := cli.CoverageWhere(cfg, "that", func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool {
-		return slices.ContainsFunc(monitors, func(m string) bool { return cli.CheckedBy(p, e, m) })
+	r := cmdutil.CoverageWhere(cfg, "that", func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool {
+		return slices.ContainsFunc(monitors, func(m string) bool { return cmdutil.CheckedBy(p, e, m) })
 	})
 	return fmt.Sprintf("%s (%s) using this signal; %s",
-		cli.CountText(len(monitors), "monitor"), cli.ShortList(monitors), r)
+		cmdutil.CountText(len(monitors), "monitor"), cmdutil.ShortList(monitors), r)
 }
 
 // signalUndoCommand returns the command line that restores a signal to its current state.
-func signalUndoCommand(ctx context.Context, conn *cli.Connection, name string) ([]string, error) {
-	v, _, err := cli.Decode[api.Signal](cli.ReadResponse(conn.GetSignal(ctx, name)))
-	if cli.IsErrorKind(err, "not-found") {
+func signalUndoCommand(ctx context.Context, conn *cmdutil.Connection, name string) ([]string, error) {
+	v, _, err := cmdutil.Decode[api.Signal](cmdutil.ReadResponse(conn.GetSignal(ctx, name)))
+	if cmdutil.IsErrorKind(err, "not-found") {
 		return []string{"signal", name, "--delete"}, nil
 	}
 	undoArgs := []string{"signal", name, string(v.Status), "--max-age", units.Duration(v.StaleAt.Sub(v.At)).String()}
@@ -144,7 +144,7 @@ func signalUndoCommand(ctx context.Context, conn *cli.Connection, name string) (
 var signalFlags = map[string]string{"/maxAge": "--max-age", "/reason": "--reason"}
 
 // sendSignal reports a signal's status and prints the result.
-func sendSignal(cmd *cobra.Command, g *cli.GlobalFlags, name string, body api.SignalPut, dryRun *cli.DryRunner) error {
+func sendSignal(cmd *cobra.Command, g *cmdutil.GlobalFlags, name string, body api.SignalPut, dryRun *cmdutil.DryRunner) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
@@ -165,8 +165,8 @@ func sendSignal(cmd *cobra.Command, g *cli.GlobalFlags, name string, body api.Si
 		return err
 	}
 
-	result, r, err := cli.Decode[api.SignalWritten](cli.ReadResponse(call()))
-	var refused *cli.APIError
+	result, r, err := cmdutil.Decode[api.SignalWritten](cmdutil.ReadResponse(call()))
+	var refused *cmdutil.APIError
 	if errors.As(err, &refused) {
 		for i := range refused.Problems {
 			p := &refused.Problems[i]
@@ -186,13 +186,13 @@ func sendSignal(cmd *cobra.Command, g *cli.GlobalFlags, name string, body api.Si
 		return err
 	}
 
-	fmt.Fprintf(out, "Signal %s is %s. It goes stale at %s unless you send it again.\n", name, body.Status, cli.FormatTime(result.StaleAt))
+	fmt.Fprintf(out, "Signal %s is %s. It goes stale at %s unless you send it again.\n", name, body.Status, cmdutil.FormatTime(result.StaleAt))
 	g.PrintWriteStatus(out, nil, result.Unpublished, result.Warnings)
-	cli.PrintUndo(out, undoArgs...)
+	cmdutil.PrintUndo(out, undoArgs...)
 	return nil
 }
 
 // fixedNames returns a completion source for a constant list.
-func fixedNames(names ...string) cli.CompletionSource {
-	return func(context.Context, *cli.Connection) []string { return slices.Clone(names) }
+func fixedNames(names ...string) cmdutil.CompletionSource {
+	return func(context.Context, *cmdutil.Connection) []string { return slices.Clone(names) }
 }

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/logfeed"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/sidecar"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
+	"github.com/meridian-gtm/meridian/cmd/internal/sidecar"
+	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/logfeed"
+	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/webserver"
 )
 
 // complete asks for and finds the settings that are missing, and validates the result.
@@ -26,7 +26,7 @@ func (s *setup) complete(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if list, _ := cli.ParseAddresses(s.Addr); len(list) == 1 && greeting.Members > 1 {
+	if list, _ := cmdutil.ParseAddresses(s.Addr); len(list) == 1 && greeting.Members > 1 {
 		s.say("warning: --addr has one address. Unless that leads to every node, list them all, because a node can fail together with its region.")
 	}
 
@@ -60,7 +60,7 @@ func (s *setup) askAddresses() error {
 		return errors.New("--addr is required; list the API addresses of all nodes, as in --addr https://ns1.example.com,https://ns2.example.com")
 	}
 
-	list, err := cli.ParseAddresses(s.Addr)
+	list, err := cmdutil.ParseAddresses(s.Addr)
 	for _, u := range list {
 		if u.Scheme == "http" && !strings.Contains(s.Addr, "http://") && !net.ParseIP(u.Hostname()).IsLoopback() && u.Hostname() != "localhost" {
 			return fmt.Errorf("--addr %s would send the token in the clear; begin it with https://, or with http:// if you mean that", u.Host)
@@ -88,12 +88,12 @@ func (s *setup) greet(ctx context.Context) (sidecar.Greeting, error) {
 // readToken reads the token from a file, standard input or the terminal.
 func (s *setup) readToken() (err error) {
 	var text string
-	if file := cmp.Or(s.tokenFile, "-"); file == "-" && cli.IsTerminal(s.cmd.InOrStdin()) {
-		text, err = cli.PromptHidden(s.cmd, "Paste the token with the role sidecar (it is not shown)")
+	if file := cmp.Or(s.tokenFile, "-"); file == "-" && cmdutil.IsTerminal(s.cmd.InOrStdin()) {
+		text, err = cmdutil.PromptHidden(s.cmd, "Paste the token with the role sidecar (it is not shown)")
 	} else {
-		text, err = cli.ReadSecretValue(s.cmd, file)
+		text, err = cmdutil.ReadSecretValue(s.cmd, file)
 	}
-	if err != nil && !errors.Is(err, cli.ErrEmptySecret) {
+	if err != nil && !errors.Is(err, cmdutil.ErrEmptySecret) {
 		return fmt.Errorf("cannot read the token: %w", err)
 	}
 
@@ -193,7 +193,7 @@ func (s *setup) findLogs(ctx context.Context, web webserver.Found) {
 func severalServersError(found []webserver.Found) error {
 	var choices strings.Builder
 	for _, f := range found {
-		fmt.Fprintf(&choices, "\n--web-server %s --web-server-config %s", f.Kind, cli.ShellQuote(f.Config))
+		fmt.Fprintf(&choices, "\n--web-server %s --web-server-config %s", f.Kind, cmdutil.ShellQuote(f.Config))
 	}
 	return fmt.Errorf("this machine has several web servers; choose the one that clients connect to, or --web-server none:%s", &choices)
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/sidecar"
+	"github.com/meridian-gtm/meridian/cmd/internal/sidecar"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/textfile"
 )
@@ -60,7 +60,7 @@ func bindFlags(f *pflag.FlagSet, c *sidecar.Config) {
 	f.StringArrayVar(&c.Pools, "pool", c.Pools, "register in this `pool` (repeatable)")
 	f.StringVar(&c.Name, "name", c.Name, "the `name` under which to register (default: made from the address)")
 	f.BoolVar(&c.LeaveOnStop, "leave-on-stop", c.LeaveOnStop, "drain the server on every SIGTERM, as in a container")
-	f.Var((*cli.DurationFlag)(&c.LeaveTimeout), "leave-timeout", "how long to wait for the clients at shutdown, at most 15m (default: the TTL and two minutes)")
+	f.Var((*cmdutil.DurationFlag)(&c.LeaveTimeout), "leave-timeout", "how long to wait for the clients at shutdown, at most 15m (default: the TTL and two minutes)")
 
 	f.StringVar(&c.Dir, "dir", c.Dir, "the `directory` of the file that the web server includes (default "+sidecar.DefaultDir+")")
 }
@@ -72,7 +72,7 @@ func variableOf(flag string) string {
 
 // readSettings reads the file, and applies the variables and flags. It validates nothing. If needFile is set, a file that
 // the user has named must exist.
-func readSettings(cmd *cobra.Command, g *cli.GlobalFlags, needFile bool) (set settings, _ error) {
+func readSettings(cmd *cobra.Command, g *cmdutil.GlobalFlags, needFile bool) (set settings, _ error) {
 	named := cmp.Or(cmd.Flag("config").Value.String(), os.Getenv(variableOf("config")))
 	set.file, set.given = cmp.Or(named, defaultFile), map[string]bool{}
 
@@ -132,7 +132,7 @@ func givenValues(f *pflag.Flag) []string {
 	case text == "":
 		return nil
 	case isList:
-		return cli.TrimEach(strings.Split(text, ","))
+		return cmdutil.TrimEach(strings.Split(text, ","))
 	default:
 		return []string{text}
 	}

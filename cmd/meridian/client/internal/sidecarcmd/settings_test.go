@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/sidecar"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
+	"github.com/meridian-gtm/meridian/cmd/internal/sidecar"
 )
 
 const storedSettings = `addr: https://ns1.example.com
@@ -30,7 +30,7 @@ func settingsOf(t *testing.T, text string, args ...string) (set settings, err er
 	}
 
 	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
-	g := cli.AddGlobalFlags(root)
+	g := cmdutil.AddGlobalFlags(root)
 	addSettingFlags(root.Flags())
 	root.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if set, err = readSettings(cmd, g, true); err != nil {

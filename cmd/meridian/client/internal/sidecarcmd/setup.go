@@ -11,14 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/sidecar"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
+	"github.com/meridian-gtm/meridian/cmd/internal/sidecar"
+	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/webserver"
 	"github.com/meridian-gtm/meridian/policy/feed"
 )
 
 // setupCommand returns meridian sidecar setup.
-func setupCommand(g *cli.GlobalFlags) *cobra.Command {
+func setupCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	s := &setup{}
 	c := &cobra.Command{
 		Use:   "setup --addr URL,URL,URL",
@@ -75,7 +75,7 @@ func (s *setup) say(format string, args ...any) {
 }
 
 // isInteractive reports whether somebody can be asked.
-func (s *setup) isInteractive() bool { return !s.yes && cli.IsTerminal(s.cmd.InOrStdin()) }
+func (s *setup) isInteractive() bool { return !s.yes && cmdutil.IsTerminal(s.cmd.InOrStdin()) }
 
 // ask returns the answer to a question on the terminal.
 func (s *setup) ask(question string) (string, error) {
@@ -102,7 +102,7 @@ func (s *setup) run(ctx context.Context) error {
 
 	s.show(ctx, checker)
 	s.showOtherLogs(ctx)
-	cli.PrintWarnings(s.cmd.OutOrStdout(), warnings)
+	cmdutil.PrintWarnings(s.cmd.OutOrStdout(), warnings)
 	if s.dryRun {
 		return s.preview(ctx, checker)
 	}
@@ -187,7 +187,7 @@ func (s *setup) showOtherLogs(ctx context.Context) {
 
 	var flags strings.Builder
 	for _, log := range slices.Concat(s.Logs, others) {
-		flags.WriteString(" --log " + cli.ShellQuote(log))
+		flags.WriteString(" --log " + cmdutil.ShellQuote(log))
 	}
 	s.say("%s also writes %s. If the followed logs lack those requests, run this again with:%s", s.WebServer, strings.Join(others, ", "), &flags)
 }
@@ -232,7 +232,7 @@ func (s *setup) start(ctx context.Context) (running bool, _ error) {
 	if !hasUnit(ctx, s.file) {
 		command := "meridian sidecar"
 		if s.file != defaultFile {
-			command += " --config " + cli.ShellQuote(s.file)
+			command += " --config " + cmdutil.ShellQuote(s.file)
 		}
 		s.say("No systemd unit runs this sidecar. Start or restart it yourself, and keep it running:\n\n  %s", command)
 		return false, nil

@@ -14,15 +14,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/sidecar"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
+	"github.com/meridian-gtm/meridian/cmd/internal/sidecar"
+	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/webserver"
 	"github.com/meridian-gtm/meridian/policy/feed"
 )
 
 // Command returns meridian sidecar.
-func Command(g *cli.GlobalFlags) *cobra.Command {
+func Command(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "sidecar",
 		Short: "Run on a server, to report its traffic and move its clients",
@@ -55,13 +55,13 @@ machine shuts down under systemd, with meridian sidecar leave, or with --leave-o
 	c.AddCommand(setupCommand(g), leaveCommand(g), resetCommand(g))
 	for _, each := range append(c.Commands(), c) {
 		addSettingFlags(each.Flags())
-		each.Annotations = map[string]string{cli.Repeatable: "true"}
+		each.Annotations = map[string]string{cmdutil.Repeatable: "true"}
 	}
 	return c
 }
 
 // run runs the sidecar until it gets a signal.
-func run(cmd *cobra.Command, g *cli.GlobalFlags) error {
+func run(cmd *cobra.Command, g *cmdutil.GlobalFlags) error {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGHUP, os.Interrupt)
 	defer signal.Stop(signals)
@@ -105,7 +105,7 @@ func awaitInterrupt(ctx context.Context, signals <-chan os.Signal) {
 }
 
 // open returns the settings, and a sidecar for them.
-func open(cmd *cobra.Command, g *cli.GlobalFlags, log *slog.Logger) (sidecar.Config, *sidecar.Sidecar, error) {
+func open(cmd *cobra.Command, g *cmdutil.GlobalFlags, log *slog.Logger) (sidecar.Config, *sidecar.Sidecar, error) {
 	set, err := readSettings(cmd, g, true)
 	if err != nil {
 		return set.Config, nil, err
@@ -122,7 +122,7 @@ func open(cmd *cobra.Command, g *cli.GlobalFlags, log *slog.Logger) (sidecar.Con
 }
 
 // leaveCommand returns meridian sidecar leave.
-func leaveCommand(g *cli.GlobalFlags) *cobra.Command {
+func leaveCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "leave",
 		Short: "Drain this server, wait for its clients, and remove it from its pools",
@@ -157,7 +157,7 @@ If the drain is refused, as for a service's last server, the server stays and th
 }
 
 // resetCommand returns meridian sidecar reset.
-func resetCommand(g *cli.GlobalFlags) *cobra.Command {
+func resetCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "reset",
 		Short: "Turn keep-alive back on after a sidecar was killed",

@@ -8,14 +8,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneAddCommand(g *cli.GlobalFlags) *cobra.Command {
-	var dryRun *cli.DryRunner
+func zoneAddCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "add ZONE NAME TTL TYPE RDATA",
 		Short: "Add one record, and keep the others",
@@ -32,7 +32,7 @@ have only one CNAME, DNAME or SOA record; use meridian zone set to replace it.`,
 			}
 			return nil
 		},
-		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			update, err := parseUpdate("add", args[0], args[1:])
 			if err != nil {
@@ -42,21 +42,21 @@ have only one CNAME, DNAME or SOA record; use meridian zone set to replace it.`,
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
 // addRecord applies an update that adds a record, and prints the resulting RRset.
-func addRecord(cmd *cobra.Command, g *cli.GlobalFlags, zone string, update api.Update, dryRun *cli.DryRunner) error {
+func addRecord(cmd *cobra.Command, g *cmdutil.GlobalFlags, zone string, update api.Update, dryRun *cmdutil.DryRunner) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	ctx, out, what := cmd.Context(), cmd.OutOrStdout(), update.Name+" "+update.Type
-	before, _, err := cli.Decode[api.RRset](cli.ReadResponse(conn.GetRRset(ctx, zone, update.Name, update.Type)))
-	if err != nil && !cli.IsErrorKind(err, "not-found") {
+	before, _, err := cmdutil.Decode[api.RRset](cmdutil.ReadResponse(conn.GetRRset(ctx, zone, update.Name, update.Type)))
+	if err != nil && !cmdutil.IsErrorKind(err, "not-found") {
 		return err
 	}
 
@@ -73,7 +73,7 @@ func addRecord(cmd *cobra.Command, g *cli.GlobalFlags, zone string, update api.U
 		return conn.PostChanges(ctx, nil, api.Changes{Changes: []api.ChangeItem{{EditZone: edit}}})
 	}
 
-	impact := []string{what + " keeps its " + cli.CountText(len(before.Records), "record")}
+	impact := []string{what + " keeps its " + cmdutil.CountText(len(before.Records), "record")}
 	if dryRun.Enabled {
 		impact = append(impact, plannedLosses(ctx, conn, api.ChangeItem{EditZone: edit})...)
 	}
@@ -81,9 +81,9 @@ func addRecord(cmd *cobra.Command, g *cli.GlobalFlags, zone string, update api.U
 		return err
 	}
 
-	result, r, err := cli.Decode[api.ChangesResult](cli.ReadResponse(call()))
+	result, r, err := cmdutil.Decode[api.ChangesResult](cmdutil.ReadResponse(call()))
 	if err != nil {
-		return cli.WithoutPositions(err)
+		return cmdutil.WithoutPositions(err)
 	}
 	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		return err
@@ -103,7 +103,7 @@ func addRecord(cmd *cobra.Command, g *cli.GlobalFlags, zone string, update api.U
 	}
 
 	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
-	cli.PrintUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
+	cmdutil.PrintUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
 	return nil
 }
 

@@ -5,10 +5,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
-func zoneCheckCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneCheckCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var name string
 	var chain dnssecCheckFlags
 	c := &cobra.Command{
@@ -32,14 +32,14 @@ secure, 2 if it is insecure or bogus, and 1 if the check could not be completed.
 				return chain.run(cmd, g, args[0])
 			}
 
-			text, err := cli.ReadText(cmd, args[0])
+			text, err := cmdutil.ReadText(cmd, args[0])
 			if err != nil {
 				return err
 			}
 
 			out := cmd.OutOrStdout()
 			zone, warnings, err := parseZoneFile(text, args[0], name)
-			found := cli.ValidationProblems(err)
+			found := cmdutil.ValidationProblems(err)
 			if err != nil && found == nil {
 				return err
 			}
@@ -53,7 +53,7 @@ secure, 2 if it is insecure or bogus, and 1 if the check could not be completed.
 				return err
 			}
 
-			fmt.Fprintf(out, "%s is valid: zone %s with %s.\n", args[0], zone.Name.Display(), cli.CountText(zone.Records, "record"))
+			fmt.Fprintf(out, "%s is valid: zone %s with %s.\n", args[0], zone.Name.Display(), cmdutil.CountText(zone.Records, "record"))
 			return nil
 		},
 	}

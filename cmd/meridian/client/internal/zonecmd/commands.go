@@ -5,11 +5,11 @@ package zonecmd
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
 
 // Commands returns the package's top-level commands. listZones runs meridian zone list, which is the same as get zones.
-func Commands(g *cli.GlobalFlags, listZones func(*cobra.Command, *cli.GlobalFlags) error) []*cobra.Command {
+func Commands(g *cmdutil.GlobalFlags, listZones func(*cobra.Command, *cmdutil.GlobalFlags) error) []*cobra.Command {
 	return []*cobra.Command{
 		zoneCommand(g, listZones),
 		tsigCommand(g),

@@ -14,9 +14,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/migrate"
 	"github.com/meridian-gtm/meridian/cmd/internal/migrate/zonecompare"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -30,7 +30,7 @@ type compareFlags struct {
 	rate                  int
 }
 
-func zoneCompareCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneCompareCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var f compareFlags
 	c := &cobra.Command{
 		Use:   "compare ZONE --server OLD",
@@ -50,8 +50,8 @@ completed.`,
 		Example: `  meridian zone compare example.com --server ns1.old-provider.example
   meridian zone compare example.com --server 192.0.2.53 --file example.com.zone
   meridian zone compare example.com --server 192.0.2.53 --client 91.10.0.0/24,198.51.100.0/24`,
-		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Args:              cmdutil.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.ZoneNames),
 		RunE:              func(cmd *cobra.Command, args []string) error { return f.run(cmd, g, args[0]) },
 	}
 
@@ -65,7 +65,7 @@ completed.`,
 }
 
 // run validates the flags, compares the zone with the old provider's, and prints the result.
-func (f *compareFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, zone string) error {
+func (f *compareFlags) run(cmd *cobra.Command, g *cmdutil.GlobalFlags, zone string) error {
 	apex, err := dnszone.ParseName(zone)
 	switch {
 	case err != nil:
@@ -89,7 +89,7 @@ func (f *compareFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, zone string) 
 		return err
 	}
 
-	_, stop := cli.StartProgress(cmd.ErrOrStderr(), func(int64, int) string { return progressBar(c.Progress()) })
+	_, stop := cmdutil.StartProgress(cmd.ErrOrStderr(), func(int64, int) string { return progressBar(c.Progress()) })
 	report, err := c.Run(cmd.Context())
 	stop()
 	if err != nil {
@@ -107,14 +107,14 @@ func (f *compareFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, zone string) 
 	}
 
 	if len(report.Differences) > 0 {
-		return cli.ErrFound
+		return cmdutil.ErrFound
 	}
 	return nil
 }
 
 // parseSubnets parses the values of --client.
 func parseSubnets(texts []string) (list []netip.Prefix, err error) {
-	for _, text := range cli.TrimEach(texts) {
+	for _, text := range cmdutil.TrimEach(texts) {
 		p, err := netip.ParsePrefix(text)
 		if a, notAddress := netip.ParseAddr(text); notAddress == nil {
 			p = netip.PrefixFrom(a.Unmap(), a.Unmap().BitLen())
@@ -127,14 +127,14 @@ func parseSubnets(texts []string) (list []netip.Prefix, err error) {
 }
 
 // loadMeridianSide gives c the cluster's zone and services, and the means to ask it for answers.
-func loadMeridianSide(ctx context.Context, g *cli.GlobalFlags, apex dnszone.Name, c *zonecompare.Comparison) error {
+func loadMeridianSide(ctx context.Context, g *cmdutil.GlobalFlags, apex dnszone.Name, c *zonecompare.Comparison) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	conn.ExtendTimeout(ctx, time.Minute)
-	r, err := cli.ReadResponse(conn.GetZone(ctx, apex.String(), cli.WithHeader("Accept", mediaZone)))
+	r, err := cmdutil.ReadResponse(conn.GetZone(ctx, apex.String(), cmdutil.WithHeader("Accept", mediaZone)))
 	if err != nil {
 		return err
 	}
@@ -156,7 +156,7 @@ func loadMeridianSide(ctx context.Context, g *cli.GlobalFlags, apex dnszone.Name
 		if client.IsValid() {
 			params.Client = client.String()
 		}
-		x, _, err := cli.Decode[zonecompare.Explanation](cli.ReadResponse(conn.Explain(ctx, params, cli.WithHeader("Accept", "application/json"))))
+		x, _, err := cmdutil.Decode[zonecompare.Explanation](cmdutil.ReadResponse(conn.Explain(ctx, params, cmdutil.WithHeader("Accept", "application/json"))))
 		return x, err
 	}
 	return nil
@@ -170,7 +170,7 @@ func (f *compareFlags) loadOldNames(cmd *cobra.Command, apex dnszone.Name, c *zo
 		return unlisted, nil
 	}
 
-	text, err := cli.ReadText(cmd, cmp.Or(f.file, f.keyFile))
+	text, err := cmdutil.ReadText(cmd, cmp.Or(f.file, f.keyFile))
 	if err != nil {
 		return nil, err
 	}
@@ -230,10 +230,10 @@ func printComparison(w io.Writer, r *zonecompare.Report) {
 		r.Warnings = r.Warnings[more:]
 	}
 
-	cli.PrintWarnings(w, r.Warnings)
+	cmdutil.PrintWarnings(w, r.Warnings)
 	result := "no differences"
 	if len(r.Differences) > 0 {
-		result = cli.CountText(len(r.Differences), "difference")
+		result = cmdutil.CountText(len(r.Differences), "difference")
 	}
-	fmt.Fprintf(w, "Compared %s of %s with %s: %s.\n", cli.CountText(r.Names, "name"), r.Zone, r.Server, result)
+	fmt.Fprintf(w, "Compared %s of %s with %s: %s.\n", cmdutil.CountText(r.Names, "name"), r.Zone, r.Server, result)
 }

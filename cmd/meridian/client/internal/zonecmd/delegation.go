@@ -8,13 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // zoneDelegationCommand returns meridian zone delegation, which shows what the UI's Delegation page does.
-func zoneDelegationCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneDelegationCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var params api.GetDelegationParams
 	c := &cobra.Command{
 		Use:   "delegation ZONE",
@@ -25,15 +25,15 @@ them with the zone, and ask each delegated nameserver whether it serves the zone
 Exits with 0 if the delegation is correct, 2 if there is something to fix, and 1 if the
 check could not be completed.`,
 		Example:           "  meridian zone delegation example.com\n  meridian zone delegation example.com --resolver 9.9.9.9",
-		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Args:              cmdutil.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			d, r, err := cli.Decode[api.Delegation](cli.ReadResponse(
+			d, r, err := cmdutil.Decode[api.Delegation](cmdutil.ReadResponse(
 				conn.GetDelegation(cmd.Context(), args[0], &params)))
 			if err != nil {
 				return err
@@ -51,7 +51,7 @@ check could not be completed.`,
 			case dnszone.DelegationOK:
 				return nil
 			case dnszone.DelegationWarnings:
-				return cli.ErrFound
+				return cmdutil.ErrFound
 			}
 			return fmt.Errorf("cannot check the delegation of %s: %s", d.Zone, d.Problem)
 		},
@@ -74,12 +74,12 @@ func printDelegation(w io.Writer, d api.Delegation) {
 		rows = append(rows, []string{s.Name, strings.Join(s.Addresses, ", "), serves, serial})
 	}
 	if len(rows) > 0 {
-		cli.PrintTable(w, []string{"NAMESERVER", "ADDRESSES", "SERVES THE ZONE", "SERIAL"}, rows)
+		cmdutil.PrintTable(w, []string{"NAMESERVER", "ADDRESSES", "SERVES THE ZONE", "SERIAL"}, rows)
 	}
 
 	for _, p := range d.Parents {
 		if p.Error != "" {
-			fmt.Fprintf(w, "note: no answer from the parent's server %s: %s\n", cli.Escape(p.Name), cli.Escape(p.Error))
+			fmt.Fprintf(w, "note: no answer from the parent's server %s: %s\n", cmdutil.Escape(p.Name), cmdutil.Escape(p.Error))
 		}
 	}
 
@@ -87,9 +87,9 @@ func printDelegation(w io.Writer, d api.Delegation) {
 	case dnszone.DelegationOK:
 		fmt.Fprintf(w, "The delegation of %s is correct.\n", d.Zone)
 	case dnszone.DelegationWarnings:
-		fmt.Fprintf(w, "The delegation of %s has %s to fix:\n", d.Zone, cli.CountText(len(d.Warnings), "problem"))
+		fmt.Fprintf(w, "The delegation of %s has %s to fix:\n", d.Zone, cmdutil.CountText(len(d.Warnings), "problem"))
 		for _, text := range d.Warnings {
-			fmt.Fprintln(w, "-", cli.Escape(text))
+			fmt.Fprintln(w, "-", cmdutil.Escape(text))
 		}
 	}
 }

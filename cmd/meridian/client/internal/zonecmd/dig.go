@@ -19,9 +19,9 @@ import (
 	"github.com/miekg/dns"
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
@@ -50,7 +50,7 @@ type digAnswer struct {
 	fallback string // the listener of the node on this machine, whose public address NAT may hide from it
 }
 
-func digCommand(g *cli.GlobalFlags) *cobra.Command {
+func digCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var q digQuery
 	c := &cobra.Command{
 		Use:   "dig NAME [TYPE]",
@@ -65,7 +65,7 @@ Exits with 1 if a node does not respond.`,
 		Example: `  meridian dig www.example.com
   meridian dig www.example.com AAAA --client 91.10.0.0/24
   meridian dig example.com SOA --server 127.0.0.1:5301 --tcp`,
-		Args: cli.NameAndTypeArgs,
+		Args: cmdutil.NameAndTypeArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name, err := dnszone.ASCIIName(args[0])
 			if err != nil {
@@ -95,7 +95,7 @@ Exits with 1 if a node does not respond.`,
 }
 
 // run queries all servers in parallel and prints their answers. It fails if any server does not respond.
-func (q *digQuery) run(cmd *cobra.Command, g *cli.GlobalFlags) error {
+func (q *digQuery) run(cmd *cobra.Command, g *cmdutil.GlobalFlags) error {
 	msg, err := q.message()
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ func (q *digQuery) message() (*dns.Msg, error) {
 }
 
 // targets returns an empty digAnswer for each server to query: those in --server, or else the DNS address of each node.
-func (q *digQuery) targets(ctx context.Context, g *cli.GlobalFlags) ([]digAnswer, error) {
+func (q *digQuery) targets(ctx context.Context, g *cmdutil.GlobalFlags) ([]digAnswer, error) {
 	var list []digAnswer
 	for _, s := range q.servers {
 		list = append(list, digAnswer{Server: withDNSPort(s)})
@@ -175,7 +175,7 @@ func (q *digQuery) targets(ctx context.Context, g *cli.GlobalFlags) ([]digAnswer
 		return nil, err
 	}
 
-	status, err := cli.FetchCluster(ctx, conn)
+	status, err := cmdutil.FetchCluster(ctx, conn)
 	if err != nil {
 		return nil, err
 	}
@@ -260,7 +260,7 @@ func printDigAnswers(w io.Writer, list []digAnswer, allEdges bool) {
 		}
 
 		answers := strings.Join(a.Answers, " ")
-		key := cli.OrDash(answers) + " (" + a.Status + ")"
+		key := cmdutil.OrDash(answers) + " (" + a.Status + ")"
 		if a.Error != "" {
 			answers, key = a.Error, ""
 		} else {
@@ -271,22 +271,22 @@ func printDigAnswers(w io.Writer, list []digAnswer, allEdges bool) {
 			edgesByResult[key] = append(edgesByResult[key], a.Node)
 			continue
 		}
-		rows = append(rows, []string{cli.OrDash(a.Node), a.Server, a.Status, ttl, scope, cli.OrDash(answers)})
+		rows = append(rows, []string{cmdutil.OrDash(a.Node), a.Server, a.Status, ttl, scope, cmdutil.OrDash(answers)})
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(edgesByResult)) { // those without a response come first
-		fmt.Fprintf(w, "%s: %s\n", cli.EdgeList(edgesByResult[key]), cmp.Or(key, "no answer"))
+		fmt.Fprintf(w, "%s: %s\n", cmdutil.EdgeList(edgesByResult[key]), cmp.Or(key, "no answer"))
 	}
 
 	slices.SortStableFunc(rows, func(a, b []string) int { return strings.Compare(a[0], b[0]) })
-	cli.PrintTable(w, []string{"NODE", "SERVER", "STATUS", "TTL", "SCOPE", "ANSWER"}, rows)
+	cmdutil.PrintTable(w, []string{"NODE", "SERVER", "STATUS", "TTL", "SCOPE", "ANSWER"}, rows)
 	switch answered := len(list) - countErrors(list); {
 	case len(serversByAnswer) > 1:
 		fmt.Fprintln(w, "The answers differ:")
 		for _, key := range slices.Sorted(maps.Keys(serversByAnswer)) {
 			servers := strings.Join(serversByAnswer[key], ", ")
 			if len(edgesByResult) > 0 {
-				servers = cli.ShortList(serversByAnswer[key])
+				servers = cmdutil.ShortList(serversByAnswer[key])
 			}
 			fmt.Fprintf(w, "  %s: %s\n", servers, key)
 		}

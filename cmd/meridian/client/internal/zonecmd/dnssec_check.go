@@ -11,7 +11,7 @@ import (
 	"github.com/miekg/dns"
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/meridian/dnscheck"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
@@ -34,16 +34,16 @@ func (f *dnssecCheckFlags) addFlags(c *cobra.Command) {
 // validateArgs checks the arguments of either form of zone check.
 func (f *dnssecCheckFlags) validateArgs(cmd *cobra.Command, args []string) error {
 	if f.enabled {
-		return cli.ExactlyOneArg("ZONE", "such as example.com")(cmd, args)
+		return cmdutil.ExactlyOneArg("ZONE", "such as example.com")(cmd, args)
 	}
 	if f.resolver != "" || f.anchorFile != "" || len(f.servers) > 0 {
 		return errors.New("--resolver, --trust-anchor and --server need --dnssec")
 	}
-	return cli.ExactlyOneArg("FILE", "a zone file, or - for standard input")(cmd, args)
+	return cmdutil.ExactlyOneArg("FILE", "a zone file, or - for standard input")(cmd, args)
 }
 
-// run validates the live zone's DNSSEC and prints the report. It returns cli.ErrFound unless the zone is secure.
-func (f *dnssecCheckFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, name string) error {
+// run validates the live zone's DNSSEC and prints the report. It returns cmdutil.ErrFound unless the zone is secure.
+func (f *dnssecCheckFlags) run(cmd *cobra.Command, g *cmdutil.GlobalFlags, name string) error {
 	zone, err := dnszone.ParseName(name)
 	if err != nil {
 		return err
@@ -67,7 +67,7 @@ func (f *dnssecCheckFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, name stri
 		printDNSSECReport(cmd.OutOrStdout(), report)
 	}
 	if report.Result != dnscheck.Secure {
-		return cli.ErrFound
+		return cmdutil.ErrFound
 	}
 
 	return nil
@@ -77,7 +77,7 @@ func (f *dnssecCheckFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, name stri
 func (f *dnssecCheckFlags) options(cmd *cobra.Command) (o dnscheck.Options, err error) {
 	anchors := []byte(dnscheck.RootAnchors)
 	if f.anchorFile != "" {
-		if anchors, err = cli.ReadText(cmd, f.anchorFile); err != nil {
+		if anchors, err = cmdutil.ReadText(cmd, f.anchorFile); err != nil {
 			return o, err
 		}
 	}
@@ -86,7 +86,7 @@ func (f *dnssecCheckFlags) options(cmd *cobra.Command) (o dnscheck.Options, err 
 		return o, fmt.Errorf("--trust-anchor %s: %w", f.anchorFile, err)
 	}
 
-	for _, server := range cli.TrimEach(f.servers) {
+	for _, server := range cmdutil.TrimEach(f.servers) {
 		o.Servers = append(o.Servers, withDNSPort(server))
 	}
 
@@ -112,7 +112,7 @@ func withDNSPort(addr string) string {
 }
 
 func printDNSSECReport(w io.Writer, report *dnscheck.Report) {
-	tags := func(list []uint16) string { return cli.OrDash(strings.Trim(fmt.Sprint(list), "[]")) }
+	tags := func(list []uint16) string { return cmdutil.OrDash(strings.Trim(fmt.Sprint(list), "[]")) }
 	var rows [][]string
 	for _, link := range report.Chain {
 		expires := "-"
@@ -122,8 +122,8 @@ func printDNSSECReport(w io.Writer, report *dnscheck.Report) {
 		rows = append(rows, []string{link.Zone.String(), link.Result, tags(link.DS), tags(link.Keys), expires})
 	}
 
-	cli.PrintTable(w, []string{"ZONE", "RESULT", "DS", "KEYS", "SIGNED UNTIL"}, rows)
-	cli.PrintWarnings(w, report.Warnings)
+	cmdutil.PrintTable(w, []string{"ZONE", "RESULT", "DS", "KEYS", "SIGNED UNTIL"}, rows)
+	cmdutil.PrintWarnings(w, report.Warnings)
 	for _, problem := range report.Problems {
 		fmt.Fprintln(w, "problem:", problem)
 	}

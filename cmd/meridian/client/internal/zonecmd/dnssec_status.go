@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -28,7 +28,7 @@ func signingStateText(state string) string {
 	return strings.Replace(state, "waiting-for-ds", "waiting for DS", 1)
 }
 
-func zoneStatusCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneStatusCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var state string
 	var limit time.Duration
 	c := &cobra.Command{
@@ -44,14 +44,14 @@ server of its parent.
   rolling          keys are being replaced
   leaving          the zone is being unsigned`,
 		Example:           "  meridian zone status example.com\n  meridian zone status example.com --wait secure --max-wait 48h",
-		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Args:              cmdutil.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if state != "" && !slices.Contains(signingStates, state) {
 				return fmt.Errorf("--wait must be one of %s, not %q", strings.Join(signingStates, ", "), state)
 			}
 
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				if state != "" {
 					if err := awaitSigningState(ctx, conn, cmd, args[0], state, limit); err != nil {
 						return nil, err
@@ -63,22 +63,22 @@ server of its parent.
 	}
 
 	c.Flags().StringVar(&state, "wait", "", "wait until the zone is in this state")
-	c.Flags().Var((*cli.DurationFlag)(&limit), "max-wait", "fail if --wait takes longer than this")
+	c.Flags().Var((*cmdutil.DurationFlag)(&limit), "max-wait", "fail if --wait takes longer than this")
 	return c
 }
 
 // awaitSigningState polls until the zone reaches the given DNSSEC state, and prints changes on standard error. A
 // limit of 0 means no timeout.
-func awaitSigningState(ctx context.Context, conn *cli.Connection, cmd *cobra.Command, zone, state string, limit time.Duration) error {
+func awaitSigningState(ctx context.Context, conn *cmdutil.Connection, cmd *cobra.Command, zone, state string, limit time.Duration) error {
 	var shown string
 	for began := time.Now(); ; {
-		status, _, err := cli.Decode[api.Dnssec](cli.ReadResponse(conn.GetDnssec(ctx, zone)))
+		status, _, err := cmdutil.Decode[api.Dnssec](cmdutil.ReadResponse(conn.GetDnssec(ctx, zone)))
 		if err != nil || status.State == state {
 			return err
 		}
 
 		if shown == "" {
-			cli.AnnounceWait(cmd, fmt.Sprintf("zone %s to be %s", cli.WithUnicodeName(status.Zone), signingStateText(state)), limit)
+			cmdutil.AnnounceWait(cmd, fmt.Sprintf("zone %s to be %s", cmdutil.WithUnicodeName(status.Zone), signingStateText(state)), limit)
 		}
 
 		var text strings.Builder
@@ -99,7 +99,7 @@ func awaitSigningState(ctx context.Context, conn *cli.Connection, cmd *cobra.Com
 	}
 }
 
-func zoneDSCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneDSCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "ds ZONE",
 		Short: "Print the DS records for the parent zone",
@@ -107,15 +107,15 @@ func zoneDSCommand(g *cli.GlobalFlags) *cobra.Command {
 
 This fails while a DS record would break resolvers that still hold unsigned answers.`,
 		Example:           "  meridian zone ds example.com",
-		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Args:              cmdutil.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			status, _, err := cli.Decode[api.Dnssec](cli.ReadResponse(conn.GetDnssec(cmd.Context(), args[0])))
+			status, _, err := cmdutil.Decode[api.Dnssec](cmdutil.ReadResponse(conn.GetDnssec(cmd.Context(), args[0])))
 			switch {
 			case err != nil:
 				return err
@@ -131,7 +131,7 @@ This fails while a DS record would break resolvers that still hold unsigned answ
 				status.Warnings = append(status.Warnings, status.Action)
 			}
 
-			cli.PrintWarnings(cmd.ErrOrStderr(), status.Warnings)
+			cmdutil.PrintWarnings(cmd.ErrOrStderr(), status.Warnings)
 			done, err := g.PrintStructuredValue(cmd.OutOrStdout(), map[string]any{"zone": status.Zone, "ds": status.Ds})
 			if !done && err == nil {
 				_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(status.Ds, "\n"))
@@ -146,12 +146,12 @@ func signingWaitText(s api.Dnssec) string {
 	if s.Until.IsZero() {
 		return s.Waiting
 	}
-	return s.Waiting + ", until " + cli.FormatTime(s.Until)
+	return s.Waiting + ", until " + cmdutil.FormatTime(s.Until)
 }
 
 // printSigningState prints a zone's DNSSEC state and step, and any wait or action that is due.
 func printSigningState(w io.Writer, s api.Dnssec) {
-	fmt.Fprintf(w, "Zone %s is %s.\n", cli.WithUnicodeName(s.Zone), signingStateText(s.State))
+	fmt.Fprintf(w, "Zone %s is %s.\n", cmdutil.WithUnicodeName(s.Zone), signingStateText(s.State))
 	if len(s.NextSteps) > 0 {
 		fmt.Fprintf(w, "Step: %s (then %s).\n", s.Step, strings.Join(s.NextSteps, ", "))
 	} else if s.State == "rolling" {
@@ -167,7 +167,7 @@ func printSigningState(w io.Writer, s api.Dnssec) {
 	} else if s.State == "waiting-for-ds" && s.Waiting == "" && s.Policy.Parent.None {
 		fmt.Fprintln(w, "Nothing is left to do: the zone is signed and has no parent, so it stays in this state.")
 	}
-	cli.PrintWarnings(w, s.Warnings)
+	cmdutil.PrintWarnings(w, s.Warnings)
 }
 
 // printSigningStatus prints a zone's DNSSEC state, followed by its keys and the DS records at its parent.
@@ -195,18 +195,18 @@ func printSigningStatus(w io.Writer, s api.Dnssec) {
 
 	if len(rows) > 0 {
 		fmt.Fprintln(w)
-		cli.PrintTable(w, []string{"PARENT SERVER", "DS FOR KEYS"}, rows)
+		cmdutil.PrintTable(w, []string{"PARENT SERVER", "DS FOR KEYS"}, rows)
 	}
 	if s.Parent.Problem != "" {
 		problems = append(problems, s.Parent.Problem)
 	}
-	cli.PrintWarnings(w, problems)
+	cmdutil.PrintWarnings(w, problems)
 }
 
 func printZoneKeys(w io.Writer, s api.Dnssec) {
 	var rows [][]string
 	for _, k := range s.Keys {
-		ends := cli.FormatTimeOrDash(k.RollsAt)
+		ends := cmdutil.FormatTimeOrDash(k.RollsAt)
 		if k.Retiring {
 			ends = "in this rollover"
 		}
@@ -215,10 +215,10 @@ func printZoneKeys(w io.Writer, s api.Dnssec) {
 
 	for _, k := range s.Foreign {
 		rows = append(rows, []string{
-			strconv.Itoa(k.Tag), "foreign", k.Algorithm, k.Type, cli.FormatTimeOrDash(k.DropAt),
+			strconv.Itoa(k.Tag), "foreign", k.Algorithm, k.Type, cmdutil.FormatTimeOrDash(k.DropAt),
 		})
 	}
-	cli.PrintTable(w, []string{"KEY", "ROLE", "ALGORITHM", "USE", "RETIRES"}, rows)
+	cmdutil.PrintTable(w, []string{"KEY", "ROLE", "ALGORITHM", "USE", "RETIRES"}, rows)
 }
 
 // keyUseText lists whether a key is published and what it signs.
@@ -234,5 +234,5 @@ func keyUseText(k api.ZoneKey) string {
 		uses = append(uses, "signs zone")
 	}
 
-	return cli.OrDash(strings.Join(uses, ", "))
+	return cmdutil.OrDash(strings.Join(uses, ", "))
 }

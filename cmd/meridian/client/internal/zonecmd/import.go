@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/message"
@@ -31,7 +31,7 @@ func parseZoneFile(text []byte, file, name string) (*dnszone.Zone, []apierr.Prob
 	return zone, warnings, err
 }
 
-func zoneImportCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneImportCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var name string
 	var dryRun bool
 	c := &cobra.Command{
@@ -43,14 +43,14 @@ zone's name comes from its SOA record, or from --name.
 If the file has errors, nothing is imported and each error is listed with its line number.
 A replaced zone is saved in your cache directory so you can undo the import.`,
 		Example: "  meridian zone import example.com.zone\n  meridian zone import db.10 --name 10.in-addr.arpa",
-		Args:    cli.ExactlyOneArg("FILE", "a zone file, or - for standard input"),
+		Args:    cmdutil.ExactlyOneArg("FILE", "a zone file, or - for standard input"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			text, err := cli.ReadText(cmd, args[0])
+			text, err := cmdutil.ReadText(cmd, args[0])
 			if err != nil {
 				return err
 			}
@@ -63,8 +63,8 @@ A replaced zone is saved in your cache directory so you can undo the import.`,
 		},
 	}
 
-	cli.AddReasonFlag(c, g)
-	cli.AddOverrideFlag(c, g)
+	cmdutil.AddReasonFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the records that would be added and removed")
 	c.Flags().StringVar(&name, "name", "", "zone name, if the file uses relative names without $ORIGIN")
 	return c
@@ -72,16 +72,16 @@ A replaced zone is saved in your cache directory so you can undo the import.`,
 
 // importZone uploads a zone file, saves the zone that it replaces, and prints the result. parsed and warnings come from
 // parsing text locally.
-func importZone(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, parsed *dnszone.Zone, file string, text []byte, warnings []apierr.Problem, dryRun bool) error {
+func importZone(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, parsed *dnszone.Zone, file string, text []byte, warnings []apierr.Problem, dryRun bool) error {
 	zone := parsed.Name.String()
 	conn.ExtendTimeout(cmd.Context(), 10*time.Minute)
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	params := &api.PutZoneParams{IfMatch: `"0"`}
-	before, err := cli.ReadResponse(conn.GetZone(ctx, zone, cli.WithHeader("Accept", mediaZone)))
+	before, err := cmdutil.ReadResponse(conn.GetZone(ctx, zone, cmdutil.WithHeader("Accept", mediaZone)))
 	switch {
 	case err == nil:
 		params.IfMatch = before.Revision()
-	case !cli.IsErrorKind(err, "not-found"):
+	case !cmdutil.IsErrorKind(err, "not-found"):
 		return err
 	}
 
@@ -90,8 +90,8 @@ func importZone(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, pa
 		return cmp.Or(previewZoneImport(cmd, g, zone, before, parsed, noted), refusal)
 	}
 
-	r, err := cli.ReadResponse(conn.PutZoneWithBody(ctx, zone, params, mediaZone, bytes.NewReader(text)))
-	result, r, err := cli.Decode[api.WriteResult](r, cli.WithFileName(file, err))
+	r, err := cmdutil.ReadResponse(conn.PutZoneWithBody(ctx, zone, params, mediaZone, bytes.NewReader(text)))
+	result, r, err := cmdutil.Decode[api.WriteResult](r, cmdutil.WithFileName(file, err))
 	if err != nil {
 		return err
 	}
@@ -110,28 +110,28 @@ func importZone(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, pa
 	switch {
 	case before == nil:
 		fmt.Fprintf(out, "Created zone %s at revision %d.\n", parsed.Name.Display(), result.Revision)
-	case cli.UnquoteETag(before.Revision()) == fmt.Sprint(result.Revision):
+	case cmdutil.UnquoteETag(before.Revision()) == fmt.Sprint(result.Revision):
 		fmt.Fprintf(out, "No changes: zone %s already matches the file (revision %d).\n", zone, result.Revision)
-		cli.PrintWarnings(out, result.Warnings)
+		cmdutil.PrintWarnings(out, result.Warnings)
 		return nil
 	default:
-		fmt.Fprintf(out, "Replaced zone %s at revision %d (previously %s).\n", parsed.Name.Display(), result.Revision, cli.UnquoteETag(before.Revision()))
+		fmt.Fprintf(out, "Replaced zone %s at revision %d (previously %s).\n", parsed.Name.Display(), result.Revision, cmdutil.UnquoteETag(before.Revision()))
 	}
 
 	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if before == nil {
-		cli.PrintUndo(out, "zone", "delete", zone)
+		cmdutil.PrintUndo(out, "zone", "delete", zone)
 		return nil
 	}
 
-	saved := cli.SaveForUndo(zone+"-r"+cli.UnquoteETag(before.Revision())+".zone", before.Body)
+	saved := cmdutil.SaveForUndo(zone+"-r"+cmdutil.UnquoteETag(before.Revision())+".zone", before.Body)
 	inHistory := !slices.ContainsFunc(result.WarningCodes, func(w api.WarningCode) bool { return w.Code == message.NoRollback })
 	if inHistory && hasMaxRemoved(ctx, conn) {
-		cli.PrintUndo(out, "undo", fmt.Sprint(result.Revision))
+		cmdutil.PrintUndo(out, "undo", fmt.Sprint(result.Revision))
 	} else if saved != "" {
-		cli.PrintUndo(out, "zone", "import", saved)
+		cmdutil.PrintUndo(out, "zone", "import", saved)
 	} else {
-		cli.PrintNoUndo(out, "the previous zone could not be saved in your cache directory")
+		cmdutil.PrintNoUndo(out, "the previous zone could not be saved in your cache directory")
 	}
 	return nil
 }
@@ -148,7 +148,7 @@ type zoneImportDiff struct {
 }
 
 // previewZoneImport compares the current zone, if any, with next and prints the records that differ.
-func previewZoneImport(cmd *cobra.Command, g *cli.GlobalFlags, zone string, before *cli.Response, next *dnszone.Zone, warnings []string) error {
+func previewZoneImport(cmd *cobra.Command, g *cmdutil.GlobalFlags, zone string, before *cmdutil.Response, next *dnszone.Zone, warnings []string) error {
 	d := zoneImportDiff{DryRun: true, Zone: zone, Exists: before != nil, Adds: []string{}, Removes: []string{}, Warnings: warnings}
 	var old []string
 	if before != nil {
@@ -183,10 +183,10 @@ func previewZoneImport(cmd *cobra.Command, g *cli.GlobalFlags, zone string, befo
 		lines []string
 	}{{"-", d.Removes}, {"+", d.Adds}} {
 		for _, l := range part.lines[:min(maxLines, len(part.lines))] {
-			fmt.Fprintln(out, cli.TruncateLine(part.sign+" "+l, cli.LineWidth(out)))
+			fmt.Fprintln(out, cmdutil.TruncateLine(part.sign+" "+l, cmdutil.LineWidth(out)))
 		}
 		if n := len(part.lines) - maxLines; n > 0 {
-			fmt.Fprintf(out, "%s and %s (-o json lists them)\n", part.sign, cli.CountText(n, "more record"))
+			fmt.Fprintf(out, "%s and %s (-o json lists them)\n", part.sign, cmdutil.CountText(n, "more record"))
 		}
 	}
 
@@ -195,8 +195,8 @@ func previewZoneImport(cmd *cobra.Command, g *cli.GlobalFlags, zone string, befo
 		what = "Would create zone " + zone
 	}
 
-	fmt.Fprintf(out, "%s: %s added, %s removed.\n", what, cli.CountText(len(d.Adds), "record"), cli.CountText(len(d.Removes), "record"))
-	cli.PrintWarnings(out, warnings)
+	fmt.Fprintf(out, "%s: %s added, %s removed.\n", what, cmdutil.CountText(len(d.Adds), "record"), cmdutil.CountText(len(d.Removes), "record"))
+	cmdutil.PrintWarnings(out, warnings)
 	fmt.Fprintln(out, "Dry run: nothing was changed.")
 	return nil
 }

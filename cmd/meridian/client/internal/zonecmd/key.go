@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneKeyCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneKeyCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "key",
 		Short: "List, roll, import and export DNSSEC keys",
@@ -40,16 +40,16 @@ func zoneAndOneArg(what string) cobra.PositionalArgs {
 	}
 }
 
-func zoneKeyListCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneKeyListCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var records bool
 	c := &cobra.Command{
 		Use:               "list ZONE",
 		Short:             "List a zone's keys",
 		Example:           "  meridian zone key list example.com\n  meridian zone key list example.com --dnskey",
-		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Args:              cmdutil.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.GetDnssec(ctx, args[0])
 			}, func(out io.Writer, s api.Dnssec) {
 				switch {
@@ -70,7 +70,7 @@ func zoneKeyListCommand(g *cli.GlobalFlags) *cobra.Command {
 	return c
 }
 
-func zoneKeyRollCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneKeyRollCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var request api.RolloverRequest
 	var ksk, zsk bool
 	w := &signingWrite{g: g}
@@ -86,7 +86,7 @@ ZSK, so replace that afterwards with --zsk.`,
 		Example: `  meridian zone key roll example.com
   meridian zone key roll example.com --zsk
   meridian zone key roll example.com --algorithm ed25519`,
-		Args: cli.ExactlyOneArg("ZONE", "from meridian zone list"),
+		Args: cmdutil.ExactlyOneArg("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case ksk && !zsk:
@@ -96,10 +96,10 @@ ZSK, so replace that afterwards with --zsk.`,
 			}
 
 			if cmd.Flags().Changed("draft") {
-				return cli.SendDraft(cmd, g, w.dryRun, "", map[string]any{"title": w.title, "rollKeys": api.DraftRoll{Zone: args[0], Request: request}})
+				return cmdutil.SendDraft(cmd, g, w.dryRun, "", map[string]any{"title": w.title, "rollKeys": api.DraftRoll{Zone: args[0], Request: request}})
 			}
 
-			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.RollZoneKeys(ctx, args[0], nil, request)
 			})
 		},
@@ -114,7 +114,7 @@ ZSK, so replace that afterwards with --zsk.`,
 	return w.addFlags(c)
 }
 
-func zoneKeyAddForeignCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneKeyAddForeignCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	w := &signingWrite{g: g}
 	return w.addFlags(&cobra.Command{
 		Use:   "add-foreign ZONE FILE",
@@ -125,18 +125,18 @@ Foreign KSKs are included in the zone's CDS records and in meridian zone ds.`,
 		Example: "  dig @ns1.example.net example.com DNSKEY | meridian zone key add-foreign example.com -",
 		Args:    zoneAndOneArg("a FILE of records"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, err := cli.ReadText(cmd, args[1])
+			text, err := cmdutil.ReadText(cmd, args[1])
 			if err != nil {
 				return err
 			}
-			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.EditForeignKeys(ctx, args[0], nil, api.ForeignKeysEdit{Add: string(text)})
 			})
 		},
 	})
 }
 
-func zoneKeyRemoveForeignCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneKeyRemoveForeignCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	w := &signingWrite{g: g}
 	return w.addFlags(&cobra.Command{
 		Use:   "remove-foreign ZONE TAG|all|FILE",
@@ -148,7 +148,7 @@ This is refused if a delegated server is seen to depend on them.`,
 		Example: "  meridian zone key remove-foreign example.com 3613\n  meridian zone key remove-foreign example.com all",
 		Args:    zoneAndOneArg("a key TAG, all, or a FILE of records"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				text, err := resolveForeignKeys(cmd, conn, args[0], args[1])
 				if err != nil {
 					return nil, err
@@ -160,13 +160,13 @@ This is refused if a delegated server is seen to depend on them.`,
 }
 
 // resolveForeignKeys returns the records of the foreign keys that which selects: a key tag, "all" or a file name.
-func resolveForeignKeys(cmd *cobra.Command, conn *cli.Connection, zone, which string) (text []byte, _ error) {
+func resolveForeignKeys(cmd *cobra.Command, conn *cmdutil.Connection, zone, which string) (text []byte, _ error) {
 	tag, err := strconv.Atoi(which)
 	if err != nil && which != "all" {
-		return cli.ReadText(cmd, which)
+		return cmdutil.ReadText(cmd, which)
 	}
 
-	status, _, err := cli.Decode[api.Dnssec](cli.ReadResponse(conn.GetDnssec(cmd.Context(), zone)))
+	status, _, err := cmdutil.Decode[api.Dnssec](cmdutil.ReadResponse(conn.GetDnssec(cmd.Context(), zone)))
 	for _, k := range status.Foreign {
 		if which == "all" || k.Tag == tag {
 			text = fmt.Appendln(text, k.Record)

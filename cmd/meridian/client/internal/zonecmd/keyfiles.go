@@ -16,7 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/keyfile"
@@ -24,9 +24,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneKeyImportCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneKeyImportCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var settings signingPolicyFlags
-	var secret cli.PassphraseSource
+	var secret cmdutil.PassphraseSource
 	var ksks, zsks []string
 	w := &signingWrite{g: g}
 	c := &cobra.Command{
@@ -62,7 +62,7 @@ For a zone that Meridian already signs, this only restores keys that are still i
 				return err
 			}
 
-			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				var params api.ImportZoneKeysParams
 				if in.Policy, params.IfMatch, err = settings.mergedPolicy(cmd, conn, args[0]); err != nil {
 					return nil, err
@@ -91,7 +91,7 @@ func readKeyFiles(cmd *cobra.Command, byRole map[string][]string) (files []api.K
 			if info, err := os.Stat(name); err == nil && (info.IsDir() || info.Size() > maxKeyFileSize) {
 				return nil, fmt.Errorf("%s is not a key file; name the K*.private or *.pem files of the zone's active keys", name)
 			}
-			text, err := cli.ReadText(cmd, name)
+			text, err := cmdutil.ReadText(cmd, name)
 			if err != nil {
 				return nil, err
 			}
@@ -124,8 +124,8 @@ func expandBINDKeyFiles(names []string) (list []string) {
 	return slices.Compact(list)
 }
 
-func zoneKeyExportCommand(g *cli.GlobalFlags) *cobra.Command {
-	var secret cli.PassphraseSource
+func zoneKeyExportCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var secret cmdutil.PassphraseSource
 	var format string
 	c := &cobra.Command{
 		Use:   "export ZONE FILE|DIRECTORY",
@@ -139,7 +139,7 @@ which BIND needs, and Knot DNS needs keymgr ZONE set TAG zsk=yes for it.
 Existing files are never overwritten.`,
 		Example: `  meridian zone key export example.com example.com.keys --passphrase-file passphrase
   meridian zone key export example.com keys --format bind`,
-		Args: zoneAndOneArg("a FILE or DIRECTORY"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Args: zoneAndOneArg("a FILE or DIRECTORY"), ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -171,16 +171,16 @@ Existing files are never overwritten.`,
 }
 
 // exportKeyBackup fetches a zone's keys, encrypted under the passphrase, and returns them as the content of file.
-func exportKeyBackup(cmd *cobra.Command, conn *cli.Connection, zone, file string, secret cli.PassphraseSource) (map[string][]byte, error) {
+func exportKeyBackup(cmd *cobra.Command, conn *cmdutil.Connection, zone, file string, secret cmdutil.PassphraseSource) (map[string][]byte, error) {
 	text, err := secret.Read(cmd)
 	if err != nil {
 		return nil, err
 	}
 	if text == "" {
-		return nil, errors.New("a key backup needs a passphrase: use --passphrase, --passphrase-file or " + cli.PassphraseVariable)
+		return nil, errors.New("a key backup needs a passphrase: use --passphrase, --passphrase-file or " + cmdutil.PassphraseVariable)
 	}
 
-	r, err := cli.ReadResponse(conn.ExportZoneKeys(cmd.Context(), zone, api.KeyExport{Passphrase: text}))
+	r, err := cmdutil.ReadResponse(conn.ExportZoneKeys(cmd.Context(), zone, api.KeyExport{Passphrase: text}))
 	if err != nil {
 		return nil, err
 	}
@@ -189,8 +189,8 @@ func exportKeyBackup(cmd *cobra.Command, conn *cli.Connection, zone, file string
 
 // exportBINDKeys returns a zone's keys as BIND key files by path, and creates their directory. It fetches a backup
 // under a throwaway passphrase and decrypts it locally.
-func exportBINDKeys(ctx context.Context, conn *cli.Connection, zone, dir string) (map[string][]byte, error) {
-	status, _, err := cli.Decode[api.Dnssec](cli.ReadResponse(conn.GetDnssec(ctx, zone)))
+func exportBINDKeys(ctx context.Context, conn *cmdutil.Connection, zone, dir string) (map[string][]byte, error) {
+	status, _, err := cmdutil.Decode[api.Dnssec](cmdutil.ReadResponse(conn.GetDnssec(ctx, zone)))
 	switch {
 	case err != nil:
 		return nil, err
@@ -201,7 +201,7 @@ func exportBINDKeys(ctx context.Context, conn *cli.Connection, zone, dir string)
 	}
 
 	secret := rand.Text()
-	file, r, err := cli.Decode[backup.ZoneKeys](cli.ReadResponse(conn.ExportZoneKeys(ctx, zone, api.KeyExport{Passphrase: secret})))
+	file, r, err := cmdutil.Decode[backup.ZoneKeys](cmdutil.ReadResponse(conn.ExportZoneKeys(ctx, zone, api.KeyExport{Passphrase: secret})))
 	if err != nil {
 		return nil, err
 	}
@@ -234,10 +234,10 @@ func exportBINDKeys(ctx context.Context, conn *cli.Connection, zone, dir string)
 }
 
 // writeKeyFiles writes all of the files or none.
-func writeKeyFiles(cmd *cobra.Command, g *cli.GlobalFlags, files map[string][]byte) error {
+func writeKeyFiles(cmd *cobra.Command, g *cmdutil.GlobalFlags, files map[string][]byte) error {
 	out := cmd.OutOrStdout()
 	if text, ok := files["-"]; ok {
-		_, err := cli.UnescapedWriter(out).Write(text)
+		_, err := cmdutil.UnescapedWriter(out).Write(text)
 		return err
 	}
 

@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneNameserversCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneNameserversCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var job nameserverJob
 	c := &cobra.Command{
 		Use:   "nameservers [ZONE...]",
@@ -29,7 +29,7 @@ but --add takes one like any other node.`,
 		Example: `  meridian zone nameservers --dry-run
   meridian zone nameservers --add ns4 --remove ns3
   meridian zone nameservers gtm.example.com --add ns3=fra2`,
-		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -48,9 +48,9 @@ but --add takes one like any other node.`,
 	f.BoolVar(&job.DryRun, "dry-run", false, "preview the changes, here and at the parent zones")
 	f.BoolVar(&job.draft, "draft", false, "propose the change as a draft for review, instead of making it")
 	c.MarkFlagsMutuallyExclusive("draft", "keep")
-	cli.AddYesFlag(c, &job.yes)
-	cli.AddReasonFlag(c, g)
-	cli.AddOverrideFlag(c, g)
+	cmdutil.AddYesFlag(c, &job.yes)
+	cmdutil.AddReasonFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 	return c
 }
 
@@ -67,12 +67,12 @@ type nameserverJob struct {
 	plan    api.ConfigResult
 }
 
-func (j *nameserverJob) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection) error {
+func (j *nameserverJob) run(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection) error {
 	if err := j.prepare(cmd.Context(), g, conn); err != nil {
 		return err
 	}
 
-	if review := cli.WarningsWithCode(message.NeedsReview, j.plan); len(review) > 0 && !j.draft && !j.DryRun {
+	if review := cmdutil.WarningsWithCode(message.NeedsReview, j.plan); len(review) > 0 && !j.draft && !j.DryRun {
 		return fmt.Errorf("%s\nTo do that, repeat this command with --draft", review[0])
 	}
 
@@ -85,9 +85,9 @@ func (j *nameserverJob) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Co
 
 	if j.draft && !j.DryRun && len(j.Changes) > 0 {
 		if g.Output == "table" {
-			cli.PrintProviderSteps(out, j.Steps)
+			cmdutil.PrintProviderSteps(out, j.Steps)
 		}
-		return cli.SendDraft(cmd, g, &cli.DryRunner{}, "",
+		return cmdutil.SendDraft(cmd, g, &cmdutil.DryRunner{}, "",
 			map[string]any{"title": j.batch.Reason, "changes": j.Changes})
 	}
 
@@ -101,38 +101,38 @@ func (j *nameserverJob) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Co
 	}
 
 	if r := j.Result; r != nil {
-		fmt.Fprintf(out, "Changed %s at revision %d.\n", cli.CountText(len(j.Changes), "zone"), r.Revision)
+		fmt.Fprintf(out, "Changed %s at revision %d.\n", cmdutil.CountText(len(j.Changes), "zone"), r.Revision)
 		g.PrintWriteStatus(out, r.Nodes, r.Unpublished, r.Warnings)
-		cli.PrintProviderSteps(out, j.Steps)
-		fmt.Fprintf(out, "\n%s\n", cli.DelegationHint(j.Changes[0].EditZone.Zone))
-		cli.PrintUndo(out, "undo", strconv.FormatUint(r.Revision, 10))
+		cmdutil.PrintProviderSteps(out, j.Steps)
+		fmt.Fprintf(out, "\n%s\n", cmdutil.DelegationHint(j.Changes[0].EditZone.Zone))
+		cmdutil.PrintUndo(out, "undo", strconv.FormatUint(r.Revision, 10))
 	} else if j.DryRun {
-		cli.PrintProviderSteps(out, j.Steps)
+		cmdutil.PrintProviderSteps(out, j.Steps)
 		fmt.Fprintln(out, "Dry run: nothing was changed.")
 	}
 	return nil
 }
 
 // prepare has a node work out the changes, and checks that the cluster would accept them.
-func (j *nameserverJob) prepare(ctx context.Context, g *cli.GlobalFlags, conn *cli.Connection) (err error) {
+func (j *nameserverJob) prepare(ctx context.Context, g *cmdutil.GlobalFlags, conn *cmdutil.Connection) (err error) {
 	conn.ExtendTimeout(ctx, time.Minute)
-	j.NameserverSuggestion, _, err = cli.Decode[api.NameserverSuggestion](cli.ReadResponse(conn.SuggestNameservers(ctx, j.outline)))
+	j.NameserverSuggestion, _, err = cmdutil.Decode[api.NameserverSuggestion](cmdutil.ReadResponse(conn.SuggestNameservers(ctx, j.outline)))
 	if err != nil || len(j.Changes) == 0 {
 		return err
 	}
 
 	j.batch = api.Changes{Reason: cmp.Or(g.Reason, "Correct the nameservers"), Changes: j.Changes}
-	j.plan, _, err = cli.Decode[api.ConfigResult](cli.ReadResponse(conn.PlanChanges(ctx, nil, j.batch)))
+	j.plan, _, err = cmdutil.Decode[api.ConfigResult](cmdutil.ReadResponse(conn.PlanChanges(ctx, nil, j.batch)))
 	for _, code := range []string{message.NeedsReview, message.NameserversReplaced, message.DanglingRecords} {
-		j.Warnings = append(j.Warnings, cli.WarningsWithCode(code, j.plan)...)
+		j.Warnings = append(j.Warnings, cmdutil.WarningsWithCode(code, j.plan)...)
 	}
-	return cli.WithoutPositions(err)
+	return cmdutil.WithoutPositions(err)
 }
 
 func (j *nameserverJob) printPreview(w io.Writer) {
-	cli.PrintChanges(w, cli.LineWidth(w), j.plan.Changes)
+	cmdutil.PrintChanges(w, cmdutil.LineWidth(w), j.plan.Changes)
 	if j.plan.More > 0 {
-		fmt.Fprintf(w, "and %s (-o json lists them)\n", cli.CountText(j.plan.More, "more change"))
+		fmt.Fprintf(w, "and %s (-o json lists them)\n", cmdutil.CountText(j.plan.More, "more change"))
 	}
 
 	for _, host := range j.outline.Keep {
@@ -141,24 +141,24 @@ func (j *nameserverJob) printPreview(w io.Writer) {
 	if len(j.Changes)+len(j.outline.Keep) == 0 {
 		fmt.Fprintln(w, "No changes: there is no record to correct.")
 	}
-	cli.PrintWarnings(w, j.Warnings)
+	cmdutil.PrintWarnings(w, j.Warnings)
 }
 
-func (j *nameserverJob) apply(cmd *cobra.Command, conn *cli.Connection) error {
-	if err := cli.Confirm(cmd, j.yes || len(j.Changes) == 0, "This changes "+cli.CountText(len(j.Changes), "zone")+"."); err != nil {
+func (j *nameserverJob) apply(cmd *cobra.Command, conn *cmdutil.Connection) error {
+	if err := cmdutil.Confirm(cmd, j.yes || len(j.Changes) == 0, "This changes "+cmdutil.CountText(len(j.Changes), "zone")+"."); err != nil {
 		return err
 	}
 
 	if len(j.Changes) > 0 {
-		result, _, err := cli.Decode[api.ChangesResult](cli.ReadResponse(conn.PostChanges(cmd.Context(), nil, j.batch)))
+		result, _, err := cmdutil.Decode[api.ChangesResult](cmdutil.ReadResponse(conn.PostChanges(cmd.Context(), nil, j.batch)))
 		if err != nil {
-			return cli.WithoutPositions(err)
+			return cmdutil.WithoutPositions(err)
 		}
 		j.Result = &result
 	}
 
 	for _, host := range j.outline.Keep { // last, because no undo brings the warning back
-		if _, err := cli.ReadResponse(conn.KeepFormerAddress(cmd.Context(), host, nil)); err != nil {
+		if _, err := cmdutil.ReadResponse(conn.KeepFormerAddress(cmd.Context(), host, nil)); err != nil {
 			return err
 		}
 	}

@@ -11,17 +11,17 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/typed"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneSetCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneSetCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var reason string
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:   "set ZONE NAME TTL TYPE RDATA...",
 		Short: "Create or replace a record set",
@@ -55,10 +55,10 @@ dynamic updates. If two people edit the same record set at once, one edit is rej
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	c.ValidArgsFunction = cli.CompleteArgs(g, cli.ZoneNames)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	c.ValidArgsFunction = cmdutil.CompleteArgs(g, cmdutil.ZoneNames)
 	c.Flags().StringVar(&reason, "reason", "", "reason to record in the audit log")
-	cli.AddOverrideFlag(c, g)
+	cmdutil.AddOverrideFlag(c, g)
 	return c
 }
 
@@ -76,9 +76,9 @@ func parseUpdate(op api.UpdateOp, zone string, args []string) (api.Update, error
 	return api.Update{Op: op, Name: name, Type: args[2], Ttl: &ttl, Records: args[3:]}, err
 }
 
-func zoneUnsetCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneUnsetCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var reason string
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:     "unset ZONE NAME TYPE",
 		Short:   "Delete a record set",
@@ -99,23 +99,23 @@ func zoneUnsetCommand(g *cli.GlobalFlags) *cobra.Command {
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
+	dryRun = cmdutil.AddDryRunFlag(c)
 	c.ValidArgsFunction = completeRecord(g)
 	c.Flags().StringVar(&reason, "reason", "", "reason to record in the audit log")
 	return c
 }
 
 // completeRecord completes a zone, a name in it and one of its types.
-func completeRecord(g *cli.GlobalFlags) cobra.CompletionFunc {
+func completeRecord(g *cmdutil.GlobalFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 2 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 
-		from := cli.ZoneNames
+		from := cmdutil.ZoneNames
 		if len(args) > 0 {
-			from = func(ctx context.Context, c *cli.Connection) (names []string) {
-				page, _, _ := cli.Decode[api.RRsetPage](cli.ReadResponse(c.ListRRsets(ctx, args[0], &api.ListRRsetsParams{Limit: 1000})))
+			from = func(ctx context.Context, c *cmdutil.Connection) (names []string) {
+				page, _, _ := cmdutil.Decode[api.RRsetPage](cmdutil.ReadResponse(c.ListRRsets(ctx, args[0], &api.ListRRsetsParams{Limit: 1000})))
 				for _, rr := range page.Items {
 					if len(args) == 1 {
 						names = append(names, strings.TrimSuffix(rr.Name, "."))
@@ -127,7 +127,7 @@ func completeRecord(g *cli.GlobalFlags) cobra.CompletionFunc {
 			}
 		}
 
-		return cli.FilterByPrefix(g.Completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp
+		return cmdutil.FilterByPrefix(g.Completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
@@ -155,7 +155,7 @@ func validateRData(typ string, texts []string) error {
 		if _, err := zonefile.ParseValue(t, text); err != nil {
 			joined := strings.Join(texts, " ")
 			if _, whole := zonefile.ParseValue(t, joined); whole == nil && len(texts) > 1 {
-				return fmt.Errorf("%w\nEach record is one argument: did you mean %s?", err, cli.ShellQuote(joined))
+				return fmt.Errorf("%w\nEach record is one argument: did you mean %s?", err, cmdutil.ShellQuote(joined))
 			}
 			return err
 		}
@@ -165,16 +165,16 @@ func validateRData(typ string, texts []string) error {
 
 // editRRset applies one update and prints the result. The update fails if the RRset changes between being read and
 // written.
-func editRRset(cmd *cobra.Command, g *cli.GlobalFlags, zone string, update api.Update, reason string, dryRun *cli.DryRunner) error {
+func editRRset(cmd *cobra.Command, g *cmdutil.GlobalFlags, zone string, update api.Update, reason string, dryRun *cmdutil.DryRunner) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	before, _, err := cli.Decode[api.RRset](cli.ReadResponse(conn.GetRRset(ctx, zone, update.Name, update.Type)))
+	before, _, err := cmdutil.Decode[api.RRset](cmdutil.ReadResponse(conn.GetRRset(ctx, zone, update.Name, update.Type)))
 	existed := err == nil
-	if err != nil && (update.Op == "deleteRRset" || !cli.IsErrorKind(err, "not-found")) {
+	if err != nil && (update.Op == "deleteRRset" || !cmdutil.IsErrorKind(err, "not-found")) {
 		return err
 	}
 
@@ -190,7 +190,7 @@ func editRRset(cmd *cobra.Command, g *cli.GlobalFlags, zone string, update api.U
 	now := "there is no " + update.Name + " " + update.Type + " yet"
 	if existed {
 		now = fmt.Sprintf("%s %d %s is currently %s",
-			update.Name, before.Ttl, update.Type, cli.ShortList(before.Records))
+			update.Name, before.Ttl, update.Type, cmdutil.ShortList(before.Records))
 	}
 
 	impact := []string{now}
@@ -201,9 +201,9 @@ func editRRset(cmd *cobra.Command, g *cli.GlobalFlags, zone string, update api.U
 		return err
 	}
 
-	result, answer, err := cli.Decode[api.ChangesResult](cli.ReadResponse(call()))
+	result, answer, err := cmdutil.Decode[api.ChangesResult](cmdutil.ReadResponse(call()))
 	if err != nil {
-		return cli.WithoutPositions(err)
+		return cmdutil.WithoutPositions(err)
 	}
 	if done, err := g.PrintStructured(out, answer.Body); done || err != nil {
 		return err
@@ -227,21 +227,21 @@ func editRRset(cmd *cobra.Command, g *cli.GlobalFlags, zone string, update api.U
 
 	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if len(g.Override) > 0 { // the rule would refuse zone set again
-		cli.PrintUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
+		cmdutil.PrintUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
 		return nil
 	}
 	if !existed {
-		cli.PrintUndo(out, "zone", "unset", zone, update.Name, update.Type)
+		cmdutil.PrintUndo(out, "zone", "unset", zone, update.Name, update.Type)
 		return nil
 	}
 
-	cli.PrintUndo(out, append([]string{"zone", "set", zone, update.Name, strconv.FormatUint(uint64(before.Ttl), 10), before.Type}, before.Records...)...)
+	cmdutil.PrintUndo(out, append([]string{"zone", "set", zone, update.Name, strconv.FormatUint(uint64(before.Ttl), 10), before.Type}, before.Records...)...)
 	return nil
 }
 
 // printRRset fetches and prints the RRset that u updated.
-func printRRset(ctx context.Context, out io.Writer, conn *cli.Connection, zone string, u api.Update) error {
-	now, _, err := cli.Decode[api.RRset](cli.ReadResponse(conn.GetRRset(ctx, zone, u.Name, u.Type)))
+func printRRset(ctx context.Context, out io.Writer, conn *cmdutil.Connection, zone string, u api.Update) error {
+	now, _, err := cmdutil.Decode[api.RRset](cmdutil.ReadResponse(conn.GetRRset(ctx, zone, u.Name, u.Type)))
 	if err != nil {
 		return err
 	}
@@ -257,5 +257,5 @@ func PrintRecords(w io.Writer, sets []api.RRset) {
 			rows = append(rows, []string{rr.Name, strconv.FormatUint(uint64(rr.Ttl), 10), rr.Type, d})
 		}
 	}
-	cli.PrintTable(w, []string{"NAME", "TTL", "TYPE", "DATA"}, rows)
+	cmdutil.PrintTable(w, []string{"NAME", "TTL", "TYPE", "DATA"}, rows)
 }

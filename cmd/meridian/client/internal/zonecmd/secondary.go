@@ -12,14 +12,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneSecondaryCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneSecondaryCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "secondary",
 		Short: "Serve and steer zones that come from other nameservers",
@@ -35,19 +35,19 @@ under the primary's control, and your services steer names on top of them.`,
 
 // secondaryWrite holds the state of a command that changes one secondary zone.
 type secondaryWrite struct {
-	g       *cli.GlobalFlags
+	g       *cmdutil.GlobalFlags
 	cmd     *cobra.Command
-	conn    *cli.Connection
+	conn    *cmdutil.Connection
 	zone    string
-	dryRun  *cli.DryRunner
+	dryRun  *cmdutil.DryRunner
 	yes     bool
 	timeout time.Duration
 }
 
 // command gives c a ZONE argument and the common flags, and makes it connect and call run.
 func (w *secondaryWrite) command(c *cobra.Command, run func() error) *cobra.Command {
-	c.Args = cli.ExactlyOneArg("ZONE", "such as example.com")
-	c.ValidArgsFunction = cli.CompleteArgs(w.g, cli.NamesAt("secondary-zones"))
+	c.Args = cmdutil.ExactlyOneArg("ZONE", "such as example.com")
+	c.ValidArgsFunction = cmdutil.CompleteArgs(w.g, cmdutil.NamesAt("secondary-zones"))
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		name, err := dnszone.ParseName(args[0])
 		if err != nil {
@@ -57,11 +57,11 @@ func (w *secondaryWrite) command(c *cobra.Command, run func() error) *cobra.Comm
 		if w.conn, err = w.g.Connect(); err != nil {
 			return err
 		}
-		return cli.WithoutLineNumbers(run())
+		return cmdutil.WithoutLineNumbers(run())
 	}
 
-	w.cmd, w.dryRun = c, cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, w.g)
+	w.cmd, w.dryRun = c, cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, w.g)
 	return c
 }
 
@@ -71,7 +71,7 @@ func (w *secondaryWrite) addTimeoutFlag() {
 
 // status fetches the zone's transfer status.
 func (w *secondaryWrite) status() (api.SecondaryStatus, error) {
-	status, _, err := cli.Decode[api.SecondaryStatus](cli.ReadResponse(
+	status, _, err := cmdutil.Decode[api.SecondaryStatus](cmdutil.ReadResponse(
 		w.conn.GetSecondaryStatus(w.cmd.Context(), w.zone)))
 	return status, err
 }
@@ -84,12 +84,12 @@ func (w *secondaryWrite) send(call func() (*http.Response, error), danger, done 
 	}
 
 	if danger != "" {
-		if err := cli.Confirm(w.cmd, w.yes, danger); err != nil {
+		if err := cmdutil.Confirm(w.cmd, w.yes, danger); err != nil {
 			return err
 		}
 	}
 
-	if err := cli.SendWrite(w.cmd, w.g, call, done, printUndoHint); err != nil || w.timeout <= 0 {
+	if err := cmdutil.SendWrite(w.cmd, w.g, call, done, printUndoHint); err != nil || w.timeout <= 0 {
 		return err
 	}
 	return w.awaitTransfer()
@@ -97,7 +97,7 @@ func (w *secondaryWrite) send(call func() (*http.Response, error), danger, done 
 
 // awaitTransfer polls until the zone's pending transfer succeeds, fails or times out.
 func (w *secondaryWrite) awaitTransfer() error {
-	cli.AnnounceWait(w.cmd, "the transfer of "+w.zone, w.timeout)
+	cmdutil.AnnounceWait(w.cmd, "the transfer of "+w.zone, w.timeout)
 
 	for deadline := time.Now().Add(w.timeout); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		status, err := w.status()
@@ -115,7 +115,7 @@ func (w *secondaryWrite) awaitTransfer() error {
 		return nil
 	}
 
-	return fmt.Errorf("the transfer is still running after %v; follow it with meridian zone secondary status %s", w.timeout, cli.ShellQuote(w.zone))
+	return fmt.Errorf("the transfer is still running after %v; follow it with meridian zone secondary status %s", w.timeout, cmdutil.ShellQuote(w.zone))
 }
 
 // secondaryFlags holds the settings of a secondary zone, as given on the command line.
@@ -129,7 +129,7 @@ type secondaryFlags struct {
 // requestBody validates the flags and returns the secondary zone's settings as JSON.
 func (f *secondaryFlags) requestBody(zone string) (_ []byte, err error) {
 	spec := f.SecondaryZone
-	spec.Primaries = cli.TrimEach(spec.Primaries)
+	spec.Primaries = cmdutil.TrimEach(spec.Primaries)
 	spec.Name = dnszone.MustName(zone)
 	if len(spec.Primaries) == 0 {
 		return nil, errors.New("name the server to transfer from, such as --primary 192.0.2.1")
@@ -151,7 +151,7 @@ func (f *secondaryFlags) requestBody(zone string) (_ []byte, err error) {
 		spec.TLS.ClientCertificate = &secrets.Ref{Secret: f.certificate}
 	}
 
-	for _, text := range cli.TrimEach(f.allowNotify) {
+	for _, text := range cmdutil.TrimEach(f.allowNotify) {
 		prefix, _ := netip.ParsePrefix(text)
 		if addr, err := netip.ParseAddr(text); err == nil {
 			prefix = netip.PrefixFrom(addr, addr.BitLen())
@@ -165,7 +165,7 @@ func (f *secondaryFlags) requestBody(zone string) (_ []byte, err error) {
 	return json.Marshal(spec)
 }
 
-func secondaryAddCommand(g *cli.GlobalFlags) *cobra.Command {
+func secondaryAddCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	w, f := &secondaryWrite{g: g}, new(secondaryFlags)
 	c := w.command(&cobra.Command{
 		Use:   "add ZONE --primary ADDRESS",
@@ -195,7 +195,7 @@ cache directory.`,
 	flags.StringVar(&f.ca, "tls-ca", "", "secret with the CA certificates (default: the system's)")
 	flags.StringVar(&f.certificate, "tls-certificate", "", "secret with a client certificate and its key")
 	w.addTimeoutFlag()
-	cli.AddYesFlag(c, &w.yes)
+	cmdutil.AddYesFlag(c, &w.yes)
 	return c
 }
 
@@ -207,17 +207,17 @@ func (w *secondaryWrite) add(f *secondaryFlags) error {
 	}
 
 	ctx, danger := w.cmd.Context(), ""
-	printUndoHint := func(out io.Writer) { cli.PrintNoUndo(out, "run the command again with the previous settings") }
-	if _, err := w.status(); cli.IsErrorKind(err, "not-found") {
-		switch own, err := cli.ReadResponse(w.conn.GetZone(ctx, w.zone, cli.WithHeader("Accept", mediaZone))); {
+	printUndoHint := func(out io.Writer) { cmdutil.PrintNoUndo(out, "run the command again with the previous settings") }
+	if _, err := w.status(); cmdutil.IsErrorKind(err, "not-found") {
+		switch own, err := cmdutil.ReadResponse(w.conn.GetZone(ctx, w.zone, cmdutil.WithHeader("Accept", mediaZone))); {
 		case err == nil:
 			danger = fmt.Sprintf("This replaces the records of zone %s with the primary's.", w.zone)
 			printUndoHint = func(out io.Writer) {
-				saved := cli.SaveForUndo(w.zone+"-r"+cli.UnquoteETag(own.Revision())+".zone", own.Body)
-				cli.PrintNoUndo(out, "to go back, promote the zone and import its previous records: "+cli.OrDash(saved))
+				saved := cmdutil.SaveForUndo(w.zone+"-r"+cmdutil.UnquoteETag(own.Revision())+".zone", own.Body)
+				cmdutil.PrintNoUndo(out, "to go back, promote the zone and import its previous records: "+cmdutil.OrDash(saved))
 			}
-		case cli.IsErrorKind(err, "not-found"):
-			printUndoHint = func(out io.Writer) { cli.PrintUndo(out, "zone", "secondary", "remove", w.zone) }
+		case cmdutil.IsErrorKind(err, "not-found"):
+			printUndoHint = func(out io.Writer) { cmdutil.PrintUndo(out, "zone", "secondary", "remove", w.zone) }
 		default:
 			return err
 		}
@@ -230,7 +230,7 @@ func (w *secondaryWrite) add(f *secondaryFlags) error {
 	}, danger, fmt.Sprintf("Meridian is now a secondary for %s.", w.zone), printUndoHint)
 }
 
-func secondaryRefreshCommand(g *cli.GlobalFlags) *cobra.Command {
+func secondaryRefreshCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	w, params := &secondaryWrite{g: g}, new(api.RefreshSecondaryZoneParams)
 	c := w.command(&cobra.Command{
 		Use:   "refresh ZONE",
@@ -242,7 +242,7 @@ restored from a backup, or changed records without raising the serial.`,
 		Example: "  meridian zone secondary refresh example.com\n  meridian zone secondary refresh example.com --full",
 	}, func() error {
 		return w.send(func() (*http.Response, error) { return w.conn.RefreshSecondaryZone(w.cmd.Context(), w.zone, params) },
-			"", fmt.Sprintf("Requested a refresh of %s.", w.zone), func(out io.Writer) { cli.PrintNoUndo(out, "the records follow the primary") })
+			"", fmt.Sprintf("Requested a refresh of %s.", w.zone), func(out io.Writer) { cmdutil.PrintNoUndo(out, "the records follow the primary") })
 	})
 
 	c.Flags().BoolVar(&params.Full, "full", false, "transfer the whole zone, even if its serial is not newer")
@@ -252,7 +252,7 @@ restored from a backup, or changed records without raising the serial.`,
 
 // secondaryApproveCommand returns meridian zone secondary approve, which approves a catalog's dropped zones or held
 // member.
-func secondaryApproveCommand(g *cli.GlobalFlags) *cobra.Command {
+func secondaryApproveCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	w, params := &secondaryWrite{g: g}, new(api.ApproveCatalogParams)
 	var member string
 	c := w.command(&cobra.Command{
@@ -280,7 +280,7 @@ you approve it with --member. Its primary then controls all names at and below i
 		}
 
 		params.Serial = status.Serial
-		zones := cli.CountText(len(status.Held), "zone") + ": " + cli.ShortList(status.Held)
+		zones := cmdutil.CountText(len(status.Held), "zone") + ": " + cmdutil.ShortList(status.Held)
 		danger := "This deletes " + zones + "."
 		done := "Deleted " + zones + "."
 		undoHint := "list the zones in the catalog again"
@@ -291,13 +291,13 @@ you approve it with --member. Its primary then controls all names at and below i
 		}
 
 		return w.send(func() (*http.Response, error) { return w.conn.ApproveCatalog(w.cmd.Context(), w.zone, params) },
-			danger, done, func(out io.Writer) { cli.PrintNoUndo(out, undoHint) })
+			danger, done, func(out io.Writer) { cmdutil.PrintNoUndo(out, undoHint) })
 	})
 
 	c.Flags().BoolVar(&params.Keep, "keep", false, "keep them as ordinary zones that you edit in Meridian")
 	c.Flags().StringVar(&member, "member", "", "approve this new member instead")
 	c.MarkFlagsMutuallyExclusive("keep", "member")
-	cli.AddYesFlag(c, &w.yes)
+	cmdutil.AddYesFlag(c, &w.yes)
 	return c
 }
 
@@ -307,10 +307,10 @@ func (w *secondaryWrite) admitMember(member string) error {
 		return w.conn.AdmitCatalogMember(w.cmd.Context(), w.zone, member, nil)
 	}
 	return w.send(call, fmt.Sprintf("This gives the primary of %s all names at and below %s.", w.zone, member), "Approved "+member+".",
-		func(out io.Writer) { cli.PrintNoUndo(out, "remove the zone from the catalog") })
+		func(out io.Writer) { cmdutil.PrintNoUndo(out, "remove the zone from the catalog") })
 }
 
-func secondaryPromoteCommand(g *cli.GlobalFlags) *cobra.Command {
+func secondaryPromoteCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	w := &secondaryWrite{g: g}
 	return w.command(&cobra.Command{
 		Use:   "promote ZONE",
@@ -331,7 +331,7 @@ Meridian. Answers stay the same. Records that services hide are deleted.`,
 	})
 }
 
-func secondaryRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
+func secondaryRemoveCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	w := &secondaryWrite{g: g}
 	c := w.command(&cobra.Command{
 		Use:     "remove ZONE",
@@ -348,11 +348,11 @@ func secondaryRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
 			"This deletes "+what+".", "Deleted "+what+".", printReAddHint)
 	})
 
-	cli.AddYesFlag(c, &w.yes)
+	cmdutil.AddYesFlag(c, &w.yes)
 	return c
 }
 
 // printReAddHint prints how to make a zone a secondary zone again.
 func printReAddHint(out io.Writer) {
-	cli.PrintNoUndo(out, "to transfer it again, run meridian zone secondary add")
+	cmdutil.PrintNoUndo(out, "to transfer it again, run meridian zone secondary add")
 }

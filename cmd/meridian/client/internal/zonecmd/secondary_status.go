@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func secondaryStatusCommand(g *cli.GlobalFlags) *cobra.Command {
+func secondaryStatusCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "status [ZONE]",
 		Aliases: []string{"list"},
@@ -26,14 +26,14 @@ func secondaryStatusCommand(g *cli.GlobalFlags) *cobra.Command {
   bogus    the primary's signatures have expired; validating resolvers reject the zone
   held     dropped zones or new members of a catalog wait for meridian zone secondary approve`,
 		Example: "  meridian zone secondary status\n  meridian zone secondary status example.com",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secondary-zones")),
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.NamesAt("secondary-zones")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return cli.CallAndPrint(cmd, g, func(ctx context.Context, c *cli.Connection) (*http.Response, error) {
+				return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, c *cmdutil.Connection) (*http.Response, error) {
 					return c.ListSecondaryStatus(ctx)
 				}, printSecondaryList)
 			}
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, c *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, c *cmdutil.Connection) (*http.Response, error) {
 				return c.GetSecondaryStatus(ctx, args[0])
 			}, printSecondaryZone)
 		},
@@ -52,17 +52,17 @@ func printSecondaryList(w io.Writer, list api.SecondaryStatusList) {
 		if z.Primary != "" {
 			serial = fmt.Sprint(z.Serial)
 		}
-		rows = append(rows, []string{z.Name, z.State, serial, secondarySizeText(z), fmt.Sprint(len(z.Hidden)), cli.FormatTimeOrDash(z.RefreshedAt)})
+		rows = append(rows, []string{z.Name, z.State, serial, secondarySizeText(z), fmt.Sprint(len(z.Hidden)), cmdutil.FormatTimeOrDash(z.RefreshedAt)})
 	}
-	cli.PrintTable(w, []string{"ZONE", "STATE", "SERIAL", "SIZE", "HIDDEN", "REFRESHED"}, rows)
+	cmdutil.PrintTable(w, []string{"ZONE", "STATE", "SERIAL", "SIZE", "HIDDEN", "REFRESHED"}, rows)
 }
 
 // secondarySizeText formats the number of zones in a catalog, or of records in a zone.
 func secondarySizeText(z api.SecondaryStatus) string {
 	if z.Catalog {
-		return cli.CountText(z.Members, "zone")
+		return cmdutil.CountText(z.Members, "zone")
 	}
-	return cli.CountText(z.Records, "record")
+	return cmdutil.CountText(z.Records, "record")
 }
 
 // printSecondarySummary prints the zone's state and what needs attention.
@@ -75,7 +75,7 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 
 	var warnings []string
 	if z.State == "bogus" {
-		warnings = append(warnings, "the primary's signatures expired at "+cli.FormatTime(z.SignaturesExpireAt)+", so validating resolvers reject those records; sign the zone again there, and raise its serial")
+		warnings = append(warnings, "the primary's signatures expired at "+cmdutil.FormatTime(z.SignaturesExpireAt)+", so validating resolvers reject those records; sign the zone again there, and raise its serial")
 	}
 
 	warnings = append(warnings, z.Unsteered...)
@@ -84,27 +84,27 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 	}
 
 	if len(z.Skipped) > 0 {
-		warnings = append(warnings, "skipped members that already exist here: "+cli.ShortList(z.Skipped))
+		warnings = append(warnings, "skipped members that already exist here: "+cmdutil.ShortList(z.Skipped))
 	}
 
 	warnings = append(warnings, z.Overridden...)
 	warnings = append(warnings, z.Unanswered...)
-	cli.PrintWarnings(w, warnings)
+	cmdutil.PrintWarnings(w, warnings)
 
 	if len(z.Awaiting) > 0 {
 		fmt.Fprintf(w, "Held for approval, because they would take names from other zones: %s\n", awaitingMembersText(z))
 		fmt.Fprintf(w, "Delegate each, or run: meridian zone secondary approve %s --member ZONE\n",
-			cli.ShellQuote(z.Name))
+			cmdutil.ShellQuote(z.Name))
 	}
 	if z.Hold != "" {
-		fmt.Fprintf(w, "The catalog needs approval, because %s.\nStill served: %s\n", z.Hold, cli.ShortList(z.Held))
-		fmt.Fprintf(w, "Fix the catalog, or run: meridian zone secondary approve %s\n", cli.ShellQuote(z.Name))
+		fmt.Fprintf(w, "The catalog needs approval, because %s.\nStill served: %s\n", z.Hold, cmdutil.ShortList(z.Held))
+		fmt.Fprintf(w, "Fix the catalog, or run: meridian zone secondary approve %s\n", cmdutil.ShellQuote(z.Name))
 	}
 }
 
 // awaitingMembersText lists the new members of a catalog that need approval.
 func awaitingMembersText(z api.SecondaryStatus) string {
-	return cli.ShortListOf(z.Awaiting, len(z.Awaiting)+z.MoreAwaiting)
+	return cmdutil.ShortListOf(z.Awaiting, len(z.Awaiting)+z.MoreAwaiting)
 }
 
 func printSecondaryZone(w io.Writer, z api.SecondaryStatus) {
@@ -122,10 +122,10 @@ func printSecondaryZone(w io.Writer, z api.SecondaryStatus) {
 
 	line(z.MemberOf != "", "Catalog", z.MemberOf)
 	line(z.Primary != "", "Transferred",
-		fmt.Sprintf("%s by %s from %s", cli.FormatTime(z.TransferredAt), how, z.Primary))
-	line(z.Primary != "", "Refreshed", cli.FormatTime(z.RefreshedAt))
-	line(!z.ExpiresAt.IsZero(), "Expires", cli.FormatTime(z.ExpiresAt))
-	line(!z.SignaturesExpireAt.IsZero(), "Signed", "by the primary, until "+cli.FormatTime(z.SignaturesExpireAt))
-	line(z.Problem != "", "Failing", "since "+cli.FormatTime(z.FailingSince))
+		fmt.Sprintf("%s by %s from %s", cmdutil.FormatTime(z.TransferredAt), how, z.Primary))
+	line(z.Primary != "", "Refreshed", cmdutil.FormatTime(z.RefreshedAt))
+	line(!z.ExpiresAt.IsZero(), "Expires", cmdutil.FormatTime(z.ExpiresAt))
+	line(!z.SignaturesExpireAt.IsZero(), "Signed", "by the primary, until "+cmdutil.FormatTime(z.SignaturesExpireAt))
+	line(z.Problem != "", "Failing", "since "+cmdutil.FormatTime(z.FailingSince))
 	line(z.Problem != "", "Error", z.Problem)
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -54,8 +54,8 @@ func (f *signingPolicyFlags) addFlags(c *cobra.Command) {
 
 // mergedPolicy fetches a zone's signing policy and overrides it with the flags that were passed. The revision is for
 // If-Match.
-func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *cli.Connection, zone string) (p api.SigningPolicy, revision string, _ error) {
-	status, r, err := cli.Decode[api.Dnssec](cli.ReadResponse(conn.GetDnssec(cmd.Context(), zone)))
+func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *cmdutil.Connection, zone string) (p api.SigningPolicy, revision string, _ error) {
+	status, r, err := cmdutil.Decode[api.Dnssec](cmdutil.ReadResponse(conn.GetDnssec(cmd.Context(), zone)))
 	if err != nil {
 		return p, "", err
 	}
@@ -85,7 +85,7 @@ func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *cli.Connecti
 	}
 
 	if changed("parent") {
-		p.Parent.Servers = cli.TrimEach(f.given.Parent.Servers)
+		p.Parent.Servers = cmdutil.TrimEach(f.given.Parent.Servers)
 		p.Parent.None = slices.EqualFunc(p.Parent.Servers, []string{"none"}, strings.EqualFold)
 		if p.Parent.None {
 			p.Parent.Servers = nil
@@ -93,15 +93,15 @@ func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *cli.Connecti
 	}
 
 	if changed("other-signer") {
-		p.OtherSigners = cli.TrimEach(f.given.OtherSigners)
+		p.OtherSigners = cmdutil.TrimEach(f.given.OtherSigners)
 	}
 	return p, r.Revision(), nil
 }
 
 // signingWrite holds the flags shared by the commands that change a zone's DNSSEC signing.
 type signingWrite struct {
-	g      *cli.GlobalFlags
-	dryRun *cli.DryRunner
+	g      *cmdutil.GlobalFlags
+	dryRun *cmdutil.DryRunner
 	title  string // --draft: create a draft with this title instead
 }
 
@@ -111,14 +111,14 @@ func (w *signingWrite) addDraftFlag(c *cobra.Command) {
 
 // AddFlags adds --dry-run, --reason and zone completion to c, and returns c.
 func (w *signingWrite) addFlags(c *cobra.Command) *cobra.Command {
-	c.ValidArgsFunction = cli.CompleteArgs(w.g, cli.ZoneNames)
-	w.dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, w.g)
+	c.ValidArgsFunction = cmdutil.CompleteArgs(w.g, cmdutil.ZoneNames)
+	w.dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, w.g)
 	return c
 }
 
 // send makes a write call, and then prints the zone's DNSSEC state.
-func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.Context, *cli.Connection) (*http.Response, error)) error {
+func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.Context, *cmdutil.Connection) (*http.Response, error)) error {
 	conn, err := w.g.Connect()
 	if err != nil {
 		return err
@@ -130,15 +130,15 @@ func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.C
 		return err
 	}
 
-	result, r, err := cli.Decode[api.WriteResult](cli.ReadResponse(bound()))
+	result, r, err := cmdutil.Decode[api.WriteResult](cmdutil.ReadResponse(bound()))
 	if err != nil {
-		return cli.WithoutLineNumbers(err)
+		return cmdutil.WithoutLineNumbers(err)
 	}
 	if done, err := w.g.PrintStructured(out, r.Body); done || err != nil {
 		return err
 	}
 
-	status, _, err := cli.Decode[api.Dnssec](cli.ReadResponse(conn.GetDnssec(ctx, zone)))
+	status, _, err := cmdutil.Decode[api.Dnssec](cmdutil.ReadResponse(conn.GetDnssec(ctx, zone)))
 	if err != nil {
 		return fmt.Errorf("the change was made, but the zone's status cannot be read: %w", err)
 	}
@@ -146,11 +146,11 @@ func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.C
 	status.Warnings = slices.DeleteFunc(status.Warnings, func(text string) bool { return slices.Contains(result.Warnings, text) })
 	printSigningState(out, status)
 	w.g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
-	fmt.Fprintf(out, "Follow it: meridian zone status %s\n", cli.ShellQuote(status.Zone))
+	fmt.Fprintf(out, "Follow it: meridian zone status %s\n", cmdutil.ShellQuote(status.Zone))
 	return nil
 }
 
-func zoneSignCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneSignCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var settings signingPolicyFlags
 	w := &signingWrite{g: g}
 	c := &cobra.Command{
@@ -165,9 +165,9 @@ An empty value restores a default. A new algorithm or key scheme starts a rollov
 
 To move in a zone that already has a DS record, see meridian zone key --help.`,
 		Example: "  meridian zone sign example.com\n  meridian zone sign example.com --keys split --zsk-lifetime 90d",
-		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"),
+		Args:    cmdutil.ExactlyOneArg("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				p, revision, err := settings.mergedPolicy(cmd, conn, args[0])
 				if err != nil {
 					return nil, err
@@ -181,7 +181,7 @@ To move in a zone that already has a DS record, see meridian zone key --help.`,
 	return w.addFlags(c)
 }
 
-func zoneUnsignCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneUnsignCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var moved, yes bool
 	w := &signingWrite{g: g}
 	c := &cobra.Command{
@@ -195,32 +195,32 @@ Use --moved once the parent delegates the zone to another provider. The DS recor
 and answers stay signed. Once the parent has stopped delegating to Meridian, you can delete
 the zone after the NS TTL and then the zone's largest TTL have passed.`,
 		Example: "  meridian zone unsign example.com\n  meridian zone unsign example.com --moved",
-		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"),
+		Args:    cmdutil.ExactlyOneArg("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("draft") {
-				return cli.SendDraft(cmd, g, w.dryRun, "", map[string]any{"title": w.title, "unsign": api.DraftUnsign{Zone: args[0], Moved: moved}})
+				return cmdutil.SendDraft(cmd, g, w.dryRun, "", map[string]any{"title": w.title, "unsign": api.DraftUnsign{Zone: args[0], Moved: moved}})
 			}
 
 			question := "This turns DNSSEC off for " + args[0] + " once its parent has removed the DS records."
-			if err := cli.Confirm(cmd, yes || moved || w.dryRun.Enabled || !cli.IsTerminal(cmd.InOrStdin()), question); err != nil {
+			if err := cmdutil.Confirm(cmd, yes || moved || w.dryRun.Enabled || !cmdutil.IsTerminal(cmd.InOrStdin()), question); err != nil {
 				return err
 			}
 
-			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.UnsignZone(ctx, args[0], &api.UnsignZoneParams{Moved: moved})
 			})
 		},
 	}
 
 	c.Flags().BoolVar(&moved, "moved", false, "another provider serves the zone now; leave its DS records alone")
-	cli.AddYesFlag(c, &yes)
+	cmdutil.AddYesFlag(c, &yes)
 	w.addDraftFlag(c)
 	return w.addFlags(c)
 }
 
 // zoneOverrideWaitCommand returns meridian zone override-wait, which lets DNSSEC steps go on despite a delegated
 // server.
-func zoneOverrideWaitCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneOverrideWaitCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var yes bool
 	w := &signingWrite{g: g}
 	c := &cobra.Command{
@@ -234,18 +234,18 @@ is next secure. Other waits stay. It needs the admin role.
 Use it when you know that a server is fine, for example when a firewall hides it from the
 leader. If you are wrong, validating resolvers will reject the zone.`,
 		Example: "  meridian zone override-wait example.com --reason 'ns3 is firewalled; checked by hand'",
-		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"),
+		Args:    cmdutil.ExactlyOneArg("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			question := "Validating resolvers will reject " + args[0] + " if a server that it waits for does not sign with its keys."
-			if err := cli.Confirm(cmd, yes || w.dryRun.Enabled, question); err != nil {
+			if err := cmdutil.Confirm(cmd, yes || w.dryRun.Enabled, question); err != nil {
 				return err
 			}
-			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.OverrideSigningWait(ctx, args[0], &api.OverrideSigningWaitParams{})
 			})
 		},
 	}
 
-	cli.AddYesFlag(c, &yes)
+	cmdutil.AddYesFlag(c, &yes)
 	return w.addFlags(c)
 }

@@ -11,14 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneTransferCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneTransferCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "transfer",
 		Short: "Send zones to secondary nameservers",
@@ -32,7 +32,7 @@ zone from another primary instead, use meridian zone secondary.`,
 	return c
 }
 
-func transferEnableCommand(g *cli.GlobalFlags) *cobra.Command {
+func transferEnableCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var given api.ZoneTransfer
 	c := &cobra.Command{
 		Use:   "enable ZONE...",
@@ -58,13 +58,13 @@ replaces the flags you pass. Use another --name for secondaries with another key
 			}
 			return nil
 		},
-		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.ZoneNames),
 	}
 
-	dryRun := cli.AddDryRunFlag(c)
+	dryRun := cmdutil.AddDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		given.Zones, given.Name = args, cmp.Or(given.Name, defaultTransferName(args[0]))
-		return cli.WithoutLineNumbers(enableTransfer(cmd, g, given, dryRun))
+		return cmdutil.WithoutLineNumbers(enableTransfer(cmd, g, given, dryRun))
 	}
 	f := c.Flags()
 	f.StringSliceVar(&given.Secondaries, "to", nil, "secondaries to notify, monitor and allow, as `IP[:PORT]`")
@@ -74,7 +74,7 @@ replaces the flags you pass. Use another --name for secondaries with another key
 	f.BoolVar(&given.FollowHealth, "follow-health", false, "pass automatic failovers and drains on to the secondaries")
 	f.StringVar(&given.Catalog, "catalog", "", "list the zones in a catalog zone with this `name`")
 	f.StringVar(&given.Name, "name", "", "name of the settings (default: the first ZONE, or all for '*')")
-	cli.AddReasonFlag(c, g)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
@@ -87,7 +87,7 @@ func defaultTransferName(zone string) string {
 }
 
 // enableTransfer merges the flags into the named transfer settings, creating them if needed, and prints the result.
-func enableTransfer(cmd *cobra.Command, g *cli.GlobalFlags, given api.ZoneTransfer, dryRun *cli.DryRunner) error {
+func enableTransfer(cmd *cobra.Command, g *cmdutil.GlobalFlags, given api.ZoneTransfer, dryRun *cmdutil.DryRunner) error {
 	if err := apierr.CheckLabel(given.Name); err != nil {
 		return fmt.Errorf("%w; these zone transfer settings need a valid name to be saved under, so choose one with --name", err)
 	}
@@ -98,10 +98,10 @@ func enableTransfer(cmd *cobra.Command, g *cli.GlobalFlags, given api.ZoneTransf
 	}
 
 	revision := `"0"`
-	t, r, err := cli.Decode[api.ZoneTransfer](cli.ReadResponse(conn.GetZoneTransfer(cmd.Context(), given.Name)))
+	t, r, err := cmdutil.Decode[api.ZoneTransfer](cmdutil.ReadResponse(conn.GetZoneTransfer(cmd.Context(), given.Name)))
 	if err == nil {
 		revision = r.Revision()
-	} else if !cli.IsErrorKind(err, string(apierr.NotFound)) {
+	} else if !cmdutil.IsErrorKind(err, string(apierr.NotFound)) {
 		return err
 	}
 
@@ -110,7 +110,7 @@ func enableTransfer(cmd *cobra.Command, g *cli.GlobalFlags, given api.ZoneTransf
 	}
 
 	call := func() (*http.Response, error) {
-		return conn.PutZoneTransfer(cmd.Context(), t.Name, nil, t, cli.WithHeader("If-Match", revision))
+		return conn.PutZoneTransfer(cmd.Context(), t.Name, nil, t, cmdutil.WithHeader("If-Match", revision))
 	}
 	if done, err := dryRun.Preview(cmd, g, conn, call, "zone-transfer/"+t.Name); done || err != nil {
 		return err
@@ -118,13 +118,13 @@ func enableTransfer(cmd *cobra.Command, g *cli.GlobalFlags, given api.ZoneTransf
 
 	who := "any address"
 	if listed := slices.Concat(t.Secondaries, t.Allow); len(listed) > 0 {
-		who = cli.ShortList(listed)
+		who = cmdutil.ShortList(listed)
 	}
 	if t.Key != "" {
 		who += " with key " + t.Key
 	}
 
-	return cli.SendWrite(cmd, g, call, fmt.Sprintf("Enabled transfers of %s to %s.", cli.ShortList(t.Zones), who), func(out io.Writer) {
+	return cmdutil.SendWrite(cmd, g, call, fmt.Sprintf("Enabled transfers of %s to %s.", cmdutil.ShortList(t.Zones), who), func(out io.Writer) {
 		if t.FollowHealth {
 			fmt.Fprintln(out, "The secondaries follow automatic failovers and drains.")
 		} else {
@@ -148,8 +148,8 @@ func mergeTransfer(t *api.ZoneTransfer, given api.ZoneTransfer, passed func(flag
 	}
 
 	for flag, take := range map[string]func(){
-		"to":            func() { t.Secondaries = cli.TrimEach(given.Secondaries) },
-		"allow":         func() { t.Allow = cli.TrimEach(given.Allow) },
+		"to":            func() { t.Secondaries = cmdutil.TrimEach(given.Secondaries) },
+		"allow":         func() { t.Allow = cmdutil.TrimEach(given.Allow) },
 		"key":           func() { t.Key = given.Key },
 		"require-tls":   func() { t.RequireTLS = given.RequireTLS },
 		"follow-health": func() { t.FollowHealth = given.FollowHealth },
@@ -166,7 +166,7 @@ func mergeTransfer(t *api.ZoneTransfer, given api.ZoneTransfer, passed func(flag
 	return nil
 }
 
-func transferDisableCommand(g *cli.GlobalFlags) *cobra.Command {
+func transferDisableCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use:   "disable NAME",
@@ -176,42 +176,42 @@ func transferDisableCommand(g *cli.GlobalFlags) *cobra.Command {
 Secondaries keep serving their copies until these expire, so remove their NS records
 first. The zones' serials never fall back.`,
 		Example:           "  meridian zone transfer disable example.com",
-		Args:              cli.ExactlyOneArg("NAME", "the name of a set of zone transfer settings, from meridian get zone-transfers"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("zone-transfers")),
+		Args:              cmdutil.ExactlyOneArg("NAME", "the name of a set of zone transfer settings, from meridian get zone-transfers"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.NamesAt("zone-transfers")),
 	}
 
-	dryRun := cli.AddDryRunFlag(c)
+	dryRun := cmdutil.AddDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		conn, err := g.Connect()
 		if err != nil {
 			return err
 		}
 
-		t, r, err := cli.Decode[api.ZoneTransfer](cli.ReadResponse(conn.GetZoneTransfer(cmd.Context(), args[0])))
-		if cli.IsErrorKind(err, string(apierr.NotFound)) {
-			t, r, err = cli.Decode[api.ZoneTransfer](cli.ReadResponse(conn.GetZoneTransfer(cmd.Context(), defaultTransferName(args[0]))))
+		t, r, err := cmdutil.Decode[api.ZoneTransfer](cmdutil.ReadResponse(conn.GetZoneTransfer(cmd.Context(), args[0])))
+		if cmdutil.IsErrorKind(err, string(apierr.NotFound)) {
+			t, r, err = cmdutil.Decode[api.ZoneTransfer](cmdutil.ReadResponse(conn.GetZoneTransfer(cmd.Context(), defaultTransferName(args[0]))))
 		}
 
-		if cli.IsErrorKind(err, string(apierr.NotFound)) {
+		if cmdutil.IsErrorKind(err, string(apierr.NotFound)) {
 			return fmt.Errorf("no transfer settings are named %s; list them with meridian get zone-transfers", args[0])
 		} else if err != nil {
 			return err
 		}
 
 		call := func() (*http.Response, error) {
-			return conn.DeleteZoneTransfer(cmd.Context(), t.Name, nil, cli.WithHeader("If-Match", r.Revision()))
+			return conn.DeleteZoneTransfer(cmd.Context(), t.Name, nil, cmdutil.WithHeader("If-Match", r.Revision()))
 		}
 		if done, err := dryRun.Preview(cmd, g, conn, call, "zone-transfer/"+t.Name); done || err != nil {
 			return err
 		}
-		if err := cli.Confirm(cmd, yes, "This stops sending changes of "+cli.ShortList(t.Zones)+" to the secondaries."); err != nil {
+		if err := cmdutil.Confirm(cmd, yes, "This stops sending changes of "+cmdutil.ShortList(t.Zones)+" to the secondaries."); err != nil {
 			return err
 		}
-		return cli.SendWrite(cmd, g, call, "Deleted zone-transfer/"+t.Name+".", func(out io.Writer) { cli.PrintUndo(out, transferEnableCommandLine(t)...) })
+		return cmdutil.SendWrite(cmd, g, call, "Deleted zone-transfer/"+t.Name+".", func(out io.Writer) { cmdutil.PrintUndo(out, transferEnableCommandLine(t)...) })
 	}
 
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
+	cmdutil.AddYesFlag(c, &yes)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
@@ -241,7 +241,7 @@ type transferPage struct {
 	Next  string                  `json:"next,omitempty"`
 }
 
-func transferStatusCommand(g *cli.GlobalFlags) *cobra.Command {
+func transferStatusCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status [ZONE]",
 		Short: "Show each secondary's serial and last transfer",
@@ -256,7 +256,7 @@ Nodes forget past transfers when they restart.
   notified   it accepts NOTIFY for a catalog, but does not say which serial it has
   unlisted   it has transferred the zone, but is not in --to, so it is not notified or checked`,
 		Example: "  meridian zone transfer status example.com",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -265,7 +265,7 @@ Nodes forget past transfers when they restart.
 
 			all := transferPage{Items: []policy.TransferStatus{}}
 			for more := true; more; more = all.Next != "" {
-				page, _, err := cli.Decode[transferPage](cli.ReadResponse(conn.ListTransfers(cmd.Context(), &api.ListTransfersParams{Zone: cmp.Or(args...), After: all.Next})))
+				page, _, err := cmdutil.Decode[transferPage](cmdutil.ReadResponse(conn.ListTransfers(cmd.Context(), &api.ListTransfersParams{Zone: cmp.Or(args...), After: all.Next})))
 				if err != nil {
 					return err
 				}
@@ -302,7 +302,7 @@ func printTransfers(out io.Writer, zones []policy.TransferStatus) {
 				has = fmt.Sprint(*p.Serial)
 			}
 			if t := p.LastTransfer; t != nil {
-				last = t.Type + " " + cli.FormatTime(t.At)
+				last = t.Type + " " + cmdutil.FormatTime(t.At)
 			}
 
 			rows = append(rows, []string{z.Zone, fmt.Sprint(z.Serial), p.Address, p.State, has, last})
@@ -312,7 +312,7 @@ func printTransfers(out io.Writer, zones []policy.TransferStatus) {
 		}
 	}
 
-	cli.PrintTable(out, []string{"ZONE", "SERIAL", "SECONDARY", "STATE", "HAS", "LAST TRANSFER"}, rows)
+	cmdutil.PrintTable(out, []string{"ZONE", "SERIAL", "SECONDARY", "STATE", "HAS", "LAST TRANSFER"}, rows)
 	slices.Sort(problems)
-	cli.PrintWarnings(out, slices.Compact(problems))
+	cmdutil.PrintWarnings(out, slices.Compact(problems))
 }

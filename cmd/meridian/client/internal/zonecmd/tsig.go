@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -26,7 +26,7 @@ A grant is a full name, followed by record types if you want to limit them:
   subtree:example.com       example.com and all names below it
   acme:example.com          TXT records at any _acme-challenge name in example.com`
 
-func tsigCommand(g *cli.GlobalFlags) *cobra.Command {
+func tsigCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "tsig",
 		Short: "Manage the keys for dynamic updates and zone transfers",
@@ -38,8 +38,8 @@ func tsigCommand(g *cli.GlobalFlags) *cobra.Command {
 }
 
 // tsigNames returns the names of the cluster's TSIG keys, for shell completion.
-func tsigNames(ctx context.Context, c *cli.Connection) []string {
-	return cli.NamesAt("tsig-keys")(ctx, c)
+func tsigNames(ctx context.Context, c *cmdutil.Connection) []string {
+	return cmdutil.NamesAt("tsig-keys")(ctx, c)
 }
 
 // addTSIGPermissionFlags adds the flags that limit a key's dynamic updates.
@@ -49,14 +49,14 @@ func addTSIGPermissionFlags(c *cobra.Command, key *api.TSIGKeyWrite) {
 	c.Flags().BoolVar(&key.SkipReview, "skip-review", false, "exempt the key's updates from review rules")
 }
 
-func tsigListCommand(g *cli.GlobalFlags) *cobra.Command {
+func tsigListCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List TSIG keys (without their secrets)",
 		Example: "  meridian tsig list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return cmdutil.CallAndPrint(cmd, g, func(ctx context.Context, conn *cmdutil.Connection) (*http.Response, error) {
 				return conn.ListTSIGKeys(ctx)
 			}, func(out io.Writer, list api.TSIGKeyList) {
 				var rows [][]string
@@ -66,23 +66,23 @@ func tsigListCommand(g *cli.GlobalFlags) *cobra.Command {
 						state = "rolling"
 					}
 					rows = append(rows, []string{
-						k.Name, k.Algorithm, state, strconv.Itoa(k.UpdatesPerMinute), cli.OrDash(cli.ShortList(k.UsedBy)), cli.OrDash(strings.Join(k.Grants, "; ")),
+						k.Name, k.Algorithm, state, strconv.Itoa(k.UpdatesPerMinute), cmdutil.OrDash(cmdutil.ShortList(k.UsedBy)), cmdutil.OrDash(strings.Join(k.Grants, "; ")),
 					})
 				}
-				cli.PrintTable(out, []string{"NAME", "ALGORITHM", "STATE", "UPDATES/MIN", "USED BY", "GRANTS"}, rows)
+				cmdutil.PrintTable(out, []string{"NAME", "ALGORITHM", "STATE", "UPDATES/MIN", "USED BY", "GRANTS"}, rows)
 			})
 		},
 	}
 }
 
 // findTSIGKey connects to the API and looks up a TSIG key by name.
-func findTSIGKey(cmd *cobra.Command, g *cli.GlobalFlags, name string) (*cli.Connection, api.TSIGKey, error) {
+func findTSIGKey(cmd *cobra.Command, g *cmdutil.GlobalFlags, name string) (*cmdutil.Connection, api.TSIGKey, error) {
 	conn, err := g.Connect()
 	if err != nil {
 		return nil, api.TSIGKey{}, err
 	}
 
-	list, _, err := cli.Decode[api.TSIGKeyList](cli.ReadResponse(conn.ListTSIGKeys(cmd.Context())))
+	list, _, err := cmdutil.Decode[api.TSIGKeyList](cmdutil.ReadResponse(conn.ListTSIGKeys(cmd.Context())))
 	if err != nil {
 		return nil, api.TSIGKey{}, err
 	}
@@ -95,7 +95,7 @@ func findTSIGKey(cmd *cobra.Command, g *cli.GlobalFlags, name string) (*cli.Conn
 	return nil, api.TSIGKey{}, fmt.Errorf("TSIG key %s does not exist; see meridian tsig list", name)
 }
 
-func tsigSetCommand(g *cli.GlobalFlags) *cobra.Command {
+func tsigSetCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var to api.TSIGKeyWrite
 	var none bool
 	c := &cobra.Command{
@@ -103,12 +103,12 @@ func tsigSetCommand(g *cli.GlobalFlags) *cobra.Command {
 		Short:             "Change a key's grants or rate limit",
 		Long:              "Change what a key may update. --grant replaces all of its grants.\n\n" + grantHelp,
 		Example:           "  meridian tsig set certbot --grant acme:example.com --grant acme:example.net\n  meridian tsig set dhcp --updates-per-minute 600",
-		Args:              cli.ExactlyOneArg("NAME", "from meridian tsig list"),
-		ValidArgsFunction: cli.CompleteArgs(g, tsigNames),
+		Args:              cmdutil.ExactlyOneArg("NAME", "from meridian tsig list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, tsigNames),
 	}
 
-	dryRun := cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	dryRun := cmdutil.AddDryRunFlag(c)
+	cmdutil.AddReasonFlag(c, g)
 	addTSIGPermissionFlags(c, &to)
 	c.Flags().BoolVar(&none, "no-grants", false, "remove all grants")
 	c.MarkFlagsMutuallyExclusive("grant", "no-grants")
@@ -137,7 +137,7 @@ func tsigSetCommand(g *cli.GlobalFlags) *cobra.Command {
 		if done, err := dryRun.Preview(cmd, g, conn, call); done || err != nil {
 			return err
 		}
-		return cli.SendWrite(cmd, g, call, "Changed TSIG key "+old.Name+".", func(out io.Writer) { cli.PrintUndo(out, tsigUndoCommand(old, edit)...) })
+		return cmdutil.SendWrite(cmd, g, call, "Changed TSIG key "+old.Name+".", func(out io.Writer) { cmdutil.PrintUndo(out, tsigUndoCommand(old, edit)...) })
 	}
 	return c
 }
@@ -164,12 +164,12 @@ func tsigUndoCommand(old api.TSIGKey, edit api.TSIGKeyEdit) []string {
 }
 
 // tsigRetireCommand returns meridian tsig retire, which stops accepting a rolled key's old secret.
-func tsigRetireCommand(g *cli.GlobalFlags) *cobra.Command {
+func tsigRetireCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return tsigRemovalCommand(g, &cobra.Command{
 		Use:     "retire NAME",
 		Short:   "End a roll: stop accepting a key's old secret",
 		Example: "  meridian tsig retire certbot",
-	}, "the old secret of TSIG key ", func(ctx context.Context, conn *cli.Connection, key api.TSIGKey) (*http.Response, error) {
+	}, "the old secret of TSIG key ", func(ctx context.Context, conn *cmdutil.Connection, key api.TSIGKey) (*http.Response, error) {
 		if !key.Rolling {
 			return nil, fmt.Errorf("TSIG key %[1]s has no old secret to retire, only its current one; to replace that secret, first run: meridian tsig roll %[1]s", key.Name)
 		}
@@ -177,25 +177,25 @@ func tsigRetireCommand(g *cli.GlobalFlags) *cobra.Command {
 	})
 }
 
-func tsigDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
+func tsigDeleteCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	return tsigRemovalCommand(g, &cobra.Command{
 		Use:     "delete NAME",
 		Short:   "Delete a TSIG key",
 		Long:    "Delete a TSIG key, after confirmation. You cannot delete one that a zone transfer uses.",
 		Example: "  meridian tsig delete certbot",
-	}, "TSIG key ", func(ctx context.Context, conn *cli.Connection, key api.TSIGKey) (*http.Response, error) {
+	}, "TSIG key ", func(ctx context.Context, conn *cmdutil.Connection, key api.TSIGKey) (*http.Response, error) {
 		return conn.DeleteTSIGKey(ctx, key.Name, nil)
 	})
 }
 
 // tsigRemovalCommand makes c a command that confirms and then destroys a key or its old secret with remove.
-func tsigRemovalCommand(g *cli.GlobalFlags, c *cobra.Command, what string, remove func(context.Context, *cli.Connection, api.TSIGKey) (*http.Response, error)) *cobra.Command {
+func tsigRemovalCommand(g *cmdutil.GlobalFlags, c *cobra.Command, what string, remove func(context.Context, *cmdutil.Connection, api.TSIGKey) (*http.Response, error)) *cobra.Command {
 	var yes bool
-	dryRun := cli.AddDryRunFlag(c)
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
-	c.Args = cli.ExactlyOneArg("NAME", "from meridian tsig list")
-	c.ValidArgsFunction = cli.CompleteArgs(g, tsigNames)
+	dryRun := cmdutil.AddDryRunFlag(c)
+	cmdutil.AddYesFlag(c, &yes)
+	cmdutil.AddReasonFlag(c, g)
+	c.Args = cmdutil.ExactlyOneArg("NAME", "from meridian tsig list")
+	c.ValidArgsFunction = cmdutil.CompleteArgs(g, tsigNames)
 
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		conn, key, err := findTSIGKey(cmd, g, args[0])
@@ -208,10 +208,10 @@ func tsigRemovalCommand(g *cli.GlobalFlags, c *cobra.Command, what string, remov
 		if done, err := dryRun.Preview(cmd, g, conn, call, impact); done || err != nil {
 			return err
 		}
-		if err := cli.Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
+		if err := cmdutil.Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 			return err
 		}
-		return cli.SendWrite(cmd, g, call, "Deleted "+what+key.Name+".", func(out io.Writer) { cli.PrintNoUndo(out, "the secret cannot be recovered") })
+		return cmdutil.SendWrite(cmd, g, call, "Deleted "+what+key.Name+".", func(out io.Writer) { cmdutil.PrintNoUndo(out, "the secret cannot be recovered") })
 	}
 	return c
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -30,15 +30,15 @@ var tsigFormats = map[string]string{
 
 // tsigWrite holds the flags of a command that stores a TSIG secret: create, import or roll.
 type tsigWrite struct {
-	g      *cli.GlobalFlags
-	dryRun *cli.DryRunner
+	g      *cmdutil.GlobalFlags
+	dryRun *cmdutil.DryRunner
 	format string
 }
 
 // newTSIGWrite adds the reason and dry-run flags to c and returns a tsigWrite that uses them.
-func newTSIGWrite(c *cobra.Command, g *cli.GlobalFlags) *tsigWrite {
-	cli.AddReasonFlag(c, g)
-	return &tsigWrite{g: g, dryRun: cli.AddDryRunFlag(c), format: "bind"}
+func newTSIGWrite(c *cobra.Command, g *cmdutil.GlobalFlags) *tsigWrite {
+	cmdutil.AddReasonFlag(c, g)
+	return &tsigWrite{g: g, dryRun: cmdutil.AddDryRunFlag(c), format: "bind"}
 }
 
 func (w *tsigWrite) addFormatFlag(c *cobra.Command) {
@@ -49,7 +49,7 @@ func (w *tsigWrite) addFormatFlag(c *cobra.Command) {
 
 // run stores the secret, or has the cluster generate one if it is "". Only a generated secret is printed, to standard
 // output. done is the closing message, with %[1]s for the key's name.
-func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn *cli.Connection, secret string) (*http.Response, error)) error {
+func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn *cmdutil.Connection, secret string) (*http.Response, error)) error {
 	if tsigFormats[w.format] == "" {
 		return fmt.Errorf("--format %q is not one of %s", w.format, strings.Join(slices.Sorted(maps.Keys(tsigFormats)), ", "))
 	}
@@ -59,7 +59,7 @@ func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn 
 		return err
 	}
 	if w.dryRun.Enabled && secret != "" {
-		secret = cli.SecretPlaceholder
+		secret = cmdutil.SecretPlaceholder
 	}
 
 	call := func() (*http.Response, error) { return send(conn, secret) }
@@ -67,7 +67,7 @@ func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn 
 		return err
 	}
 
-	created, r, err := cli.Decode[api.TSIGKeyMade](cli.ReadResponse(call()))
+	created, r, err := cmdutil.Decode[api.TSIGKeyMade](cmdutil.ReadResponse(call()))
 	if err != nil {
 		return err
 	}
@@ -88,14 +88,14 @@ func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn 
 		done = strings.Replace(done, "\n", " Save the secret now: it will not be shown again.\n", 1)
 	}
 
-	cli.PrintWarnings(out, created.Written.Warnings)
+	cmdutil.PrintWarnings(out, created.Written.Warnings)
 	fmt.Fprintf(out, done, created.Name)
 	return nil
 }
 
 func (w *tsigWrite) createKey(cmd *cobra.Command, key api.TSIGKeyWrite) error {
 	const done = "Created TSIG key %[1]s.\nUndo: meridian tsig delete %[1]s\n"
-	return w.run(cmd, key.Secret, done, func(conn *cli.Connection, secret string) (*http.Response, error) {
+	return w.run(cmd, key.Secret, done, func(conn *cmdutil.Connection, secret string) (*http.Response, error) {
 		key.Secret = secret
 		return conn.CreateTSIGKey(cmd.Context(), nil, key)
 	})
@@ -109,7 +109,7 @@ func addTSIGKeyFlags(c *cobra.Command) *api.TSIGKeyWrite {
 	return key
 }
 
-func tsigCreateCommand(g *cli.GlobalFlags) *cobra.Command {
+func tsigCreateCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create NAME",
 		Short: "Create a TSIG key",
@@ -117,7 +117,7 @@ func tsigCreateCommand(g *cli.GlobalFlags) *cobra.Command {
 		Example: `  meridian tsig create transfer > transfer.key
   meridian tsig create dhcp --grant '*.dyn.example.com A,AAAA,DHCID' > dhcp.key
   meridian tsig create certbot --grant acme:example.com --format certbot > rfc2136.ini`,
-		Args: cli.ExactlyOneArg("NAME", "such as certbot"),
+		Args: cmdutil.ExactlyOneArg("NAME", "such as certbot"),
 	}
 
 	w, key := newTSIGWrite(c, g), addTSIGKeyFlags(c)
@@ -129,7 +129,7 @@ func tsigCreateCommand(g *cli.GlobalFlags) *cobra.Command {
 	return c
 }
 
-func tsigImportCommand(g *cli.GlobalFlags) *cobra.Command {
+func tsigImportCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var keyFile, secretFile string
 	c := &cobra.Command{
 		Use:   "import [NAME]",
@@ -153,7 +153,7 @@ algorithm must be the same on both sides. If a file has several keys, NAME picks
 		switch {
 		case keyFile != "":
 			var text []byte
-			if text, err = cli.ReadText(cmd, keyFile); err == nil {
+			if text, err = cmdutil.ReadText(cmd, keyFile); err == nil {
 				err = parseTSIGKeyFile(string(text), key)
 			}
 		case key.Name == "":
@@ -170,7 +170,7 @@ algorithm must be the same on both sides. If a file has several keys, NAME picks
 	return c
 }
 
-func tsigRollCommand(g *cli.GlobalFlags) *cobra.Command {
+func tsigRollCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use:   "roll NAME",
@@ -178,8 +178,8 @@ func tsigRollCommand(g *cli.GlobalFlags) *cobra.Command {
 		Long: `Give a key a new secret, which is printed only once. Both secrets work until you run
 meridian tsig retire, so you can move clients and peers over one at a time.`,
 		Example:           "  meridian tsig roll transfer > transfer.key\n  meridian tsig roll transfer --secret-file from-the-peer.txt",
-		Args:              cli.ExactlyOneArg("NAME", "from meridian tsig list"),
-		ValidArgsFunction: cli.CompleteArgs(g, tsigNames),
+		Args:              cmdutil.ExactlyOneArg("NAME", "from meridian tsig list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, tsigNames),
 	}
 
 	w := newTSIGWrite(c, g)
@@ -195,7 +195,7 @@ meridian tsig retire, so you can move clients and peers over one at a time.`,
 		}
 
 		const done = "Rolled TSIG key %[1]s.\nThe old secret works until you run: meridian tsig retire %[1]s\n"
-		return w.run(cmd, secret, done, func(conn *cli.Connection, secret string) (*http.Response, error) {
+		return w.run(cmd, secret, done, func(conn *cmdutil.Connection, secret string) (*http.Response, error) {
 			return conn.RollTSIGKey(cmd.Context(), args[0], nil, api.TSIGKeyRoll{Secret: secret})
 		})
 	}
@@ -204,9 +204,9 @@ meridian tsig retire, so you can move clients and peers over one at a time.`,
 
 // readTSIGSecret reads a bare secret. It rejects an empty one, which would make the cluster generate its own.
 func readTSIGSecret(cmd *cobra.Command, file string) (string, error) {
-	secret, err := cli.ReadSecretValue(cmd, file)
+	secret, err := cmdutil.ReadSecretValue(cmd, file)
 	switch {
-	case errors.Is(err, cli.ErrEmptySecret), err == nil && strings.TrimSpace(secret) == "":
+	case errors.Is(err, cmdutil.ErrEmptySecret), err == nil && strings.TrimSpace(secret) == "":
 		err = errors.New("the secret is empty; give it on standard input or with --secret-file")
 	case strings.ContainsAny(secret, "{:"):
 		err = errors.New("this looks like a key file, but only the TSIG secret is expected here; give only its base64 secret")

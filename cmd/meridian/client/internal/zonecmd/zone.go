@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -18,7 +18,7 @@ import (
 // mediaZone is the media type of a zone file.
 const mediaZone = "text/dns"
 
-var zoneGroups = []cli.HelpGroup{
+var zoneGroups = []cmdutil.HelpGroup{
 	{Title: "Set up a zone", Names: "create check import compare delegation nameservers"},
 	{Title: "Read and edit", Names: "list export add set unset delete"},
 	{Title: "DNSSEC", Names: "sign status ds key override-wait unsign"},
@@ -26,7 +26,7 @@ var zoneGroups = []cli.HelpGroup{
 }
 
 // zoneCommand returns meridian zone. list runs zone list.
-func zoneCommand(g *cli.GlobalFlags, list func(*cobra.Command, *cli.GlobalFlags) error) *cobra.Command {
+func zoneCommand(g *cmdutil.GlobalFlags, list func(*cobra.Command, *cmdutil.GlobalFlags) error) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "zone",
 		Short: "Create, import, export and edit DNS zones",
@@ -40,7 +40,7 @@ present nameserver and steer only some of its names, use secondary.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 
-	cli.AddGrouped(c, zoneGroups,
+	cmdutil.AddGrouped(c, zoneGroups,
 		zoneCreateCommand(g), zoneCheckCommand(g), zoneImportCommand(g), zoneCompareCommand(g), zoneDelegationCommand(g), zoneNameserversCommand(g),
 		zoneListCommand(g, list), zoneExportCommand(g), zoneAddCommand(g), zoneSetCommand(g), zoneUnsetCommand(g), zoneDeleteCommand(g),
 		zoneSignCommand(g), zoneStatusCommand(g), zoneDSCommand(g), zoneKeyCommand(g), zoneOverrideWaitCommand(g), zoneUnsignCommand(g),
@@ -49,7 +49,7 @@ present nameserver and steer only some of its names, use secondary.`,
 	return c
 }
 
-func zoneExportCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneExportCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var signed bool
 	c := &cobra.Command{
 		Use:   "export ZONE",
@@ -59,8 +59,8 @@ func zoneExportCommand(g *cli.GlobalFlags) *cobra.Command {
 --signed adds the DNSSEC keys, signatures and denial records, for a verifier or another
 nameserver. Steered names then appear as plain records, so do not import that file here.`,
 		Example:           "  meridian zone export example.com > example.com.zone\n  meridian zone export example.com --signed | ldns-verify-zone",
-		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Args:              cmdutil.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -76,14 +76,14 @@ nameserver. Steered names then appear as plain records, so do not import that fi
 				media = "application/json"
 			}
 
-			r, err := cli.ReadResponse(conn.GetZone(cmd.Context(), args[0], cli.WithHeader("Accept", media)))
+			r, err := cmdutil.ReadResponse(conn.GetZone(cmd.Context(), args[0], cmdutil.WithHeader("Accept", media)))
 			if err != nil {
 				return err
 			}
 
 			done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body)
 			if !done && err == nil {
-				_, err = cli.UnescapedWriter(cmd.OutOrStdout()).Write(r.Body)
+				_, err = cmdutil.UnescapedWriter(cmd.OutOrStdout()).Write(r.Body)
 			}
 			return err
 		},
@@ -94,26 +94,26 @@ nameserver. Steered names then appear as plain records, so do not import that fi
 }
 
 // exportSignedZone streams a signed zone to the output, since signatures make it too large to buffer.
-func exportSignedZone(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, zone string) error {
+func exportSignedZone(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, zone string) error {
 	if g.Output != "table" {
 		return fmt.Errorf("--signed prints a zone file; omit -o %s", g.Output)
 	}
 
 	conn.ExtendTimeout(cmd.Context(), 10*time.Minute)
-	res, err := conn.GetSignedZone(cmd.Context(), zone, cli.WithHeader("Accept", mediaZone))
+	res, err := conn.GetSignedZone(cmd.Context(), zone, cmdutil.WithHeader("Accept", mediaZone))
 	if err != nil || res.StatusCode != http.StatusOK {
-		_, err = cli.ReadResponse(res, err)
+		_, err = cmdutil.ReadResponse(res, err)
 		return err
 	}
 	defer res.Body.Close()
 
-	if _, err := io.Copy(cli.UnescapedWriter(cmd.OutOrStdout()), res.Body); err != nil {
+	if _, err := io.Copy(cmdutil.UnescapedWriter(cmd.OutOrStdout()), res.Body); err != nil {
 		return fmt.Errorf("the export is incomplete: %w", err)
 	}
 	return nil
 }
 
-func zoneListCommand(g *cli.GlobalFlags, list func(*cobra.Command, *cli.GlobalFlags) error) *cobra.Command {
+func zoneListCommand(g *cmdutil.GlobalFlags, list func(*cobra.Command, *cmdutil.GlobalFlags) error) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List the zones",
@@ -122,27 +122,27 @@ func zoneListCommand(g *cli.GlobalFlags, list func(*cobra.Command, *cli.GlobalFl
 	}
 }
 
-func zoneDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
+func zoneDeleteCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var yes bool
-	var dryRun *cli.DryRunner
+	var dryRun *cmdutil.DryRunner
 	c := &cobra.Command{
 		Use:               "delete ZONE",
 		Short:             "Delete a zone",
 		Long:              "Delete a zone, after confirmation. You cannot delete a zone that contains a service.\nThe zone is saved in your cache directory so you can undo the deletion.",
 		Example:           "  meridian zone delete example.com\n  meridian zone delete example.com --yes",
-		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
-		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Args:              cmdutil.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.ZoneNames),
 		RunE:              func(cmd *cobra.Command, args []string) error { return deleteZone(cmd, g, args[0], yes, dryRun) },
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
+	dryRun = cmdutil.AddDryRunFlag(c)
+	cmdutil.AddYesFlag(c, &yes)
+	cmdutil.AddReasonFlag(c, g)
 	return c
 }
 
 // deleteZone confirms and deletes a zone, after saving a copy for undo.
-func deleteZone(cmd *cobra.Command, g *cli.GlobalFlags, zone string, yes bool, dryRun *cli.DryRunner) error {
+func deleteZone(cmd *cobra.Command, g *cmdutil.GlobalFlags, zone string, yes bool, dryRun *cmdutil.DryRunner) error {
 	conn, err := g.Connect()
 	if err != nil {
 		return err
@@ -150,7 +150,7 @@ func deleteZone(cmd *cobra.Command, g *cli.GlobalFlags, zone string, yes bool, d
 
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	conn.ExtendTimeout(ctx, time.Minute)
-	before, err := cli.ReadResponse(conn.GetZone(ctx, zone, cli.WithHeader("Accept", mediaZone)))
+	before, err := cmdutil.ReadResponse(conn.GetZone(ctx, zone, cmdutil.WithHeader("Accept", mediaZone)))
 	if err != nil {
 		return err
 	}
@@ -159,7 +159,7 @@ func deleteZone(cmd *cobra.Command, g *cli.GlobalFlags, zone string, yes bool, d
 		return conn.DeleteZone(ctx, zone, &api.DeleteZoneParams{IfMatch: before.Revision()})
 	}
 
-	list, _, err := cli.Decode[api.ZoneList](cli.ReadResponse(conn.ListZones(ctx)))
+	list, _, err := cmdutil.Decode[api.ZoneList](cmdutil.ReadResponse(conn.ListZones(ctx)))
 	if err != nil {
 		return err
 	}
@@ -187,12 +187,12 @@ func deleteZone(cmd *cobra.Command, g *cli.GlobalFlags, zone string, yes bool, d
 	if done, err := dryRun.Preview(cmd, g, conn, call, impacts...); done || err != nil {
 		return err
 	}
-	if err := cli.Confirm(cmd, yes, "This deletes "+strings.Join(impacts, ".\nwarning: ")+"."); err != nil {
+	if err := cmdutil.Confirm(cmd, yes, "This deletes "+strings.Join(impacts, ".\nwarning: ")+"."); err != nil {
 		return err
 	}
 
-	saved := cli.SaveForUndo(zone+"-r"+cli.UnquoteETag(before.Revision())+".zone", before.Body)
-	result, r, err := cli.Decode[api.WriteResult](cli.ReadResponse(call()))
+	saved := cmdutil.SaveForUndo(zone+"-r"+cmdutil.UnquoteETag(before.Revision())+".zone", before.Body)
+	result, r, err := cmdutil.Decode[api.WriteResult](cmdutil.ReadResponse(call()))
 	if err != nil {
 		return err
 	}
@@ -207,7 +207,7 @@ func deleteZone(cmd *cobra.Command, g *cli.GlobalFlags, zone string, yes bool, d
 
 	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if saved != "" {
-		cli.PrintUndo(out, "zone", "import", saved)
+		cmdutil.PrintUndo(out, "zone", "import", saved)
 	}
 	return nil
 }
@@ -224,9 +224,9 @@ func zoneDeletionImpact(zone api.ZoneSummary, cfg *policy.Config) string {
 		}
 	}
 
-	text := "zone " + zone.Name + " with " + cli.CountText(zone.Records, "record")
+	text := "zone " + zone.Name + " with " + cmdutil.CountText(zone.Records, "record")
 	if len(steered) > 0 {
-		text += " and " + cli.CountText(len(steered), "steered name") + " (" + cli.ShortList(steered) + "); the cluster will reject this until those services are deleted"
+		text += " and " + cmdutil.CountText(len(steered), "steered name") + " (" + cmdutil.ShortList(steered) + "); the cluster will reject this until those services are deleted"
 	}
 	return text
 }
