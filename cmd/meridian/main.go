@@ -15,18 +15,18 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/setup"
 )
 
 func main() {
-	os.Exit(client.Run(context.Background(), rootCommand(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+	os.Exit(cli.Run(context.Background(), rootCommand(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
 // rootCommand returns the whole command tree: the client's commands plus those that run a node. A running node calls
 // it again for its manual, so no flag may be bound to a global variable.
 func rootCommand() *cobra.Command {
 	version, commit := buildVersion()
-	return client.Command(version, commit, setup.InitCommand(), setup.JoinCommand(), setup.ScheduleBackupsCommand(),
+	return cli.Command(version, commit, setup.InitCommand(), setup.JoinCommand(), setup.ScheduleBackupsCommand(),
 		serveCommand(), recoverCommand(), demoCommand(), exportManualCommand())
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 )
 
 func TestMain(m *testing.M) { harness.Main(m) }
@@ -51,12 +51,12 @@ func TestEveryCommandHasHelp(t *testing.T) {
 	}
 
 	var b bytes.Buffer
-	if code := client.Run(t.Context(), rootCommand(), []string{"nonsense"}, strings.NewReader(""), &b, &b); code != 1 || !strings.Contains(b.String(), "nonsense") {
+	if code := cli.Run(t.Context(), rootCommand(), []string{"nonsense"}, strings.NewReader(""), &b, &b); code != 1 || !strings.Contains(b.String(), "nonsense") {
 		t.Errorf("exit code %d: %s", code, b.String())
 	}
 
 	b.Reset()
-	if code := client.Run(t.Context(), rootCommand(), []string{"version"}, strings.NewReader(""), &b, &b); code != 0 || !strings.Contains(b.String(), "DB-IP") {
+	if code := cli.Run(t.Context(), rootCommand(), []string{"version"}, strings.NewReader(""), &b, &b); code != 0 || !strings.Contains(b.String(), "DB-IP") {
 		t.Errorf("exit code %d: %s", code, b.String())
 	}
 }

@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
 )
 
@@ -38,7 +38,7 @@ func TestCommandsPage(t *testing.T) {
 func run(t *testing.T, args ...string) string {
 	t.Helper()
 	var b bytes.Buffer
-	if code := client.Run(t.Context(), rootCommand(), args, strings.NewReader(""), &b, &b); code != 0 {
+	if code := cli.Run(t.Context(), rootCommand(), args, strings.NewReader(""), &b, &b); code != 0 {
 		t.Fatalf("%s: exit code %d: %s", args, code, &b)
 	}
 	return b.String()

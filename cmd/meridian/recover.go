@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/setup"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
@@ -65,7 +65,7 @@ addresses in each node's cluster.join and start them. Nothing is lost.`,
 			if dryRun {
 				return nil
 			}
-			if err := client.Confirm(cmd, yes, warning); err != nil {
+			if err := cli.Confirm(cmd, yes, warning); err != nil {
 				return err
 			}
 			if err := r.Run(); err != nil {

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 )
 
 const (
@@ -135,9 +135,9 @@ func TestBenchIdleSidecars(t *testing.T) {
 
 	pace := time.Tick(10 * time.Second / idleSidecars)
 	for i := range idleSidecars {
-		root := client.Command("", "")
+		root := cli.Command("", "")
 		args := slices.Concat(s.flags, []string{"--server", serverAddress(i), "--log", log, "--close-command", "true", "--dir", dir})
-		sidecars.Go(func() { client.Run(ctx, root, args, nil, io.Discard, io.Discard) })
+		sidecars.Go(func() { cli.Run(ctx, root, args, nil, io.Discard, io.Discard) })
 		<-pace
 	}
 

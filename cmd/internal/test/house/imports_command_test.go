@@ -2,10 +2,10 @@ package house
 
 // commandImports has the rules for the packages in cmd, except for the node.
 var commandImports = importRules{
-	"cmd/meridian":                     {"cmd/internal/host", "cmd/internal/host/atomicfile", "raftstore", "policy", "policy/feature", "cmd/internal/host/localadmin", "cmd/meridian/node", "cmd/meridian/client", "cmd/internal/host/logqueue", "cmd/internal/host/memlimit", "cmd/meridian/internal/manual", "docs", "cmd/internal/host/resolver", "cmd/meridian/internal/setup"},
+	"cmd/meridian":                     {"cmd/internal/host", "cmd/internal/host/atomicfile", "raftstore", "policy", "policy/feature", "cmd/internal/host/localadmin", "cmd/meridian/node", "cmd/internal/cli", "cmd/internal/host/logqueue", "cmd/internal/host/memlimit", "cmd/meridian/internal/manual", "docs", "cmd/internal/host/resolver", "cmd/meridian/internal/setup"},
 	"cmd/internal/externaldns":         {"web/api", "policy", "policy/zonefile"},
 	"cmd/internal/sidecar/accesslog":   {},
-	"cmd/meridian/dnscheck":            {"policy", "policy/dnskey", "policy/zonefile", "cmd/internal/host/dnsclient"},
+	"cmd/internal/cli/dnscheck":        {"policy", "policy/dnskey", "policy/zonefile", "cmd/internal/host/dnsclient"},
 	"cmd/internal/migrate":             {"policy", "policy/document", "policy/zonefile", "policy/geo"},
 	"cmd/terraform-provider-meridian":  {"cmd/internal/tfconfig", "web/api", "policy", "policy/impact", "policy/zonefile"},
 	"cmd/internal/tfconfig":            {"web/api", "policy", "policy/document", "policy/zonefile"},
@@ -18,7 +18,7 @@ var commandImports = importRules{
 	"cmd/internal/host/localadmin":     {},
 	"cmd/internal/host":                {"cmd/internal/host/atomicfile"},
 	"cmd/internal/host/logqueue":       {},
-	"cmd/meridian/internal/setup":      {"cmd/internal/host/localaddr", "cmd/internal/host/localadmin", "cmd/internal/host/memlimit", "cmd/meridian/node/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/internal/host/atomicfile"},
+	"cmd/meridian/internal/setup":      {"cmd/internal/host/localaddr", "cmd/internal/host/localadmin", "cmd/internal/host/memlimit", "cmd/meridian/node/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/internal/cli", "cmd/meridian/node", "cmd/internal/host/atomicfile"},
 	"cmd/internal/sidecar/shipper":     {"policy", "cmd/internal/sidecar/accesslog"},
 	"cmd/internal/host/localaddr":      {"policy"},
 	"cmd/internal/sidecar/webserver":   {"cmd/internal/host/atomicfile", "policy/wording"},
@@ -26,15 +26,15 @@ var commandImports = importRules{
 	"cmd/internal/host/memlimit":       {},
 	"cmd/meridian/internal/reference":  {"cmd/meridian/node", "policy/alarm", "policy/assess"},
 
-	"cmd/meridian/client": {
-		"cmd/meridian/client/internal/accesscmd", "cmd/internal/cli/cmdutil",
-		"cmd/meridian/client/internal/clustercmd", "cmd/meridian/client/internal/drillcmd",
-		"cmd/meridian/client/internal/feedcmd", "cmd/meridian/client/internal/sidecarcmd",
-		"cmd/meridian/client/internal/zonecmd", "cmd/internal/externaldns",
+	"cmd/internal/cli": {
+		"cmd/internal/cli/accesscmd", "cmd/internal/cli/cmdutil",
+		"cmd/internal/cli/clustercmd", "cmd/internal/cli/drillcmd",
+		"cmd/internal/cli/feedcmd", "cmd/internal/cli/sidecarcmd",
+		"cmd/internal/cli/zonecmd", "cmd/internal/externaldns",
 		"cmd/internal/host/typed", "cmd/internal/migrate", "cmd/internal/tfconfig", "policy", "policy/capacity",
 		"policy/document", "policy/geo", "policy/health", "policy/zonefile", "web/api",
 	},
-	"cmd/meridian/client/internal/accesscmd": {
+	"cmd/internal/cli/accesscmd": {
 		"cmd/internal/cli/cmdutil", "policy", "policy/document", "web/api",
 	},
 	"cmd/internal/cli/cmdutil": {
@@ -42,14 +42,14 @@ var commandImports = importRules{
 		"cmd/internal/host/atomicfile", "cmd/internal/host/localadmin", "policy", "policy/capacity",
 		"policy/document", "policy/wording", "web/api",
 	},
-	"cmd/meridian/client/internal/clustercmd": {
+	"cmd/internal/cli/clustercmd": {
 		"cmd/internal/host/localadmin",
 		"cmd/internal/cli/cmdutil", "cmd/internal/host/atomicfile", "policy", "policy/backup", "web/api",
 	},
-	"cmd/meridian/client/internal/drillcmd": {
+	"cmd/internal/cli/drillcmd": {
 		"cmd/internal/cli/cmdutil", "policy", "policy/drill", "web/api",
 	},
-	"cmd/meridian/client/internal/feedcmd": {
+	"cmd/internal/cli/feedcmd": {
 		"cmd/internal/cli/cmdutil", "cmd/internal/sidecar/logfeed", "policy", "web/api",
 	},
 	"cmd/internal/sidecar/logfeed": {
@@ -66,13 +66,13 @@ var commandImports = importRules{
 		"cmd/internal/sidecar/logproof", "cmd/internal/sidecar/marker",
 		"cmd/internal/host/localaddr", "cmd/internal/sidecar/webserver", "policy", "web/api",
 	},
-	"cmd/meridian/client/internal/sidecarcmd": {
+	"cmd/internal/cli/sidecarcmd": {
 		"cmd/internal/host",
 		"cmd/internal/cli/cmdutil", "cmd/internal/sidecar/logfeed", "cmd/internal/sidecar",
 		"cmd/internal/host/atomicfile", "cmd/internal/sidecar/webserver", "policy", "policy/document",
 	},
-	"cmd/meridian/client/internal/zonecmd": {
-		"cmd/internal/cli/cmdutil", "cmd/meridian/dnscheck", "cmd/internal/host/dnsaddr",
+	"cmd/internal/cli/zonecmd": {
+		"cmd/internal/cli/cmdutil", "cmd/internal/cli/dnscheck", "cmd/internal/host/dnsaddr",
 		"cmd/internal/host/dnsclient", "cmd/internal/host/typed", "cmd/internal/migrate",
 		"cmd/internal/migrate/zonecompare", "policy", "policy/backup", "policy/keyfile", "policy/zonefile", "web/api",
 	},

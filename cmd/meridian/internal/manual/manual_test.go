@@ -15,14 +15,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/setup"
 	"github.com/meridian-gtm/meridian/docs"
 )
 
 // realManual is the program's manual, without the help of the three commands that its main package defines.
 var realManual = Source{Pages: docs.Files, Redirects: Redirects, Version: "dev", Commands: func() *cobra.Command {
-	return client.Command("dev", "", setup.InitCommand(), setup.JoinCommand(), setup.ScheduleBackupsCommand())
+	return cli.Command("dev", "", setup.InitCommand(), setup.JoinCommand(), setup.ScheduleBackupsCommand())
 }}
 
 var sample = Source{Pages: samplePages, Version: "v1.2.3"}

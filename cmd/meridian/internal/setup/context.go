@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localadmin"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
@@ -22,7 +22,7 @@ func (m *machine) saveContext(token string) {
 		if !servesHTTP(m.cfg) {
 			return errors.New("the API uses TLS, so its address must be a name from its certificate")
 		}
-		name, previous, err = client.SaveContext("http://"+localAPI(m.cfg), token)
+		name, previous, err = cli.SaveContext("http://"+localAPI(m.cfg), token)
 		return err
 	})
 
@@ -31,7 +31,7 @@ func (m *machine) saveContext(token string) {
 		m.say("warning: no context was saved: %v\nRun commands as in: %s", err, m.asAdmin("status"))
 	case name != "" && previous != "":
 		m.say("Saved the admin token in your context %s, and switched to it. To go back: meridian context use %s",
-			name, client.ShellQuote(previous))
+			name, cli.ShellQuote(previous))
 	case name != "":
 		m.say("Saved the admin token in your context %s. Other commands need neither a token nor sudo.", name)
 	}
@@ -48,7 +48,7 @@ func (m *machine) saveContext(token string) {
 func (m *machine) pruneContexts(running bool) {
 	var removed []string
 	err := localadmin.AsInvoker(func() (err error) {
-		removed, err = client.PruneContexts("http://"+localAPI(m.cfg), func(name, token string) bool {
+		removed, err = cli.PruneContexts("http://"+localAPI(m.cfg), func(name, token string) bool {
 			if !running {
 				m.say("note: if your context %s is from another cluster, run: meridian context remove %[1]s", name)
 			}
@@ -71,7 +71,7 @@ func (m *machine) asAdmin(command string) string {
 
 	if path, _ := filepath.Abs(socketPath(m.cfg)); m.file != defaultConfigFile {
 		socket := url.URL{Scheme: "unix", Path: path, OmitHost: true}
-		line += " --addr " + client.ShellQuote(socket.String())
+		line += " --addr " + cli.ShellQuote(socket.String())
 	}
 	return line
 }

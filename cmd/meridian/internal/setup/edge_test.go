@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -23,7 +23,7 @@ func dryJoin(t *testing.T, flags string) (string, int) {
 
 	var out strings.Builder
 	args := strings.Fields("join --dry-run -c node.yaml " + flags)
-	code := client.Run(t.Context(), client.Command("", "", JoinCommand()), args, strings.NewReader(token.encode()), &out, &out)
+	code := cli.Run(t.Context(), cli.Command("", "", JoinCommand()), args, strings.NewReader(token.encode()), &out, &out)
 	return out.String(), code
 }
 

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 )
@@ -141,7 +141,7 @@ func checkUnitAccess(file string) error {
 		return fmt.Errorf("the systemd unit cannot read %s; %s", file, copyIt)
 	case permits("-e", file):
 		return fmt.Errorf("the systemd unit cannot read %s; run sudo chgrp meridian %[2]s && sudo chmod g+r %[2]s",
-			file, client.ShellQuote(target))
+			file, cli.ShellQuote(target))
 	}
 	return fmt.Errorf("the systemd unit cannot enter a directory on the way to %s; %s", file, copyIt)
 }

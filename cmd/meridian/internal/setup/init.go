@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
@@ -73,7 +73,7 @@ func initCluster(m *machine) error {
 	if m.origin == generated || strings.Contains(m.text, headerPrefix) {
 		impact := "This machine was set up before, but its data is gone. This creates a new, empty cluster.\n" +
 			"To return to the old one instead, " + rejoinHint + "."
-		if err := client.Confirm(m.cmd, m.yes, impact); err != nil {
+		if err := cli.Confirm(m.cmd, m.yes, impact); err != nil {
 			return err
 		}
 	}

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/memlimit"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -244,7 +244,7 @@ func (m *machine) confirmSmall(ctx context.Context, figures string) error {
 	}
 
 	answer := make(chan error, 1)
-	go func() { answer <- client.Confirm(m.cmd, false, warning) }()
+	go func() { answer <- cli.Confirm(m.cmd, false, warning) }()
 
 	select {
 	case err := <-answer:

@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
@@ -265,7 +265,7 @@ func (m *machine) update() error {
 		}
 	}
 
-	if err := client.Confirm(m.cmd, m.yes, impact); err != nil {
+	if err := cli.Confirm(m.cmd, m.yes, impact); err != nil {
 		return err
 	}
 	return m.saveConfig()

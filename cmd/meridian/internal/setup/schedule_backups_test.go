@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
@@ -76,8 +76,8 @@ func existingNode(t *testing.T, config string) {
 func wantScheduling(t *testing.T, args string, wantCode int, want string) (config, passphrase string) {
 	t.Helper()
 	var out strings.Builder
-	root := client.Command("", "", ScheduleBackupsCommand())
-	code := client.Run(t.Context(), root, strings.Fields("schedule-backups -c node.yaml "+args), strings.NewReader(""), &out, &out)
+	root := cli.Command("", "", ScheduleBackupsCommand())
+	code := cli.Run(t.Context(), root, strings.Fields("schedule-backups -c node.yaml "+args), strings.NewReader(""), &out, &out)
 	if code != wantCode || !strings.Contains(out.String(), want) {
 		t.Errorf("got %d and %q, want %d and %q", code, &out, wantCode, want)
 	}

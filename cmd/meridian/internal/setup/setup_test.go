@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 )
@@ -168,8 +168,8 @@ func TestRefusalsChangeNothing(t *testing.T) {
 			}
 
 			var out strings.Builder
-			root := client.Command("", "", InitCommand(), JoinCommand())
-			code := client.Run(t.Context(), root, strings.Fields(tt.args+" -c node.yaml"), strings.NewReader(tt.input), &out, &out)
+			root := cli.Command("", "", InitCommand(), JoinCommand())
+			code := cli.Run(t.Context(), root, strings.Fields(tt.args+" -c node.yaml"), strings.NewReader(tt.input), &out, &out)
 			if code != 1 || !strings.Contains(out.String(), tt.want) || strings.Contains(out.String(), "mer_secret") {
 				t.Errorf("meridian %s exited with %d:\n%s", tt.args, code, &out)
 			}

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localadmin"
-	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
@@ -37,7 +37,7 @@ func hasUnit(ctx context.Context, file string) bool {
 
 // StartCommand returns the shell command that starts the node that file configures.
 func StartCommand(ctx context.Context, file string) string {
-	command := "meridian serve --config " + client.ShellQuote(file)
+	command := "meridian serve --config " + cli.ShellQuote(file)
 	if hasUnit(ctx, file) {
 		command = "systemctl start meridian"
 	}

@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/web/webtest"
+)
+
+func TestBackupAndRestore(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	addr := apiServer(t, loadedNode(t)).URL
+	dir := t.TempDir()
+	file := filepath.Join(dir, "meridian.backup")
+	want := func(code int, text string, args ...string) string {
+		t.Helper()
+		out, got := runArgs(t, addr, args...)
+		if got != code || !strings.Contains(out, text) {
+			t.Errorf("meridian %s: exit code %d\n%s\nwant %d and %q", strings.Join(args, " "), got, out, code, text)
+		}
+		return out
+	}
+	want(0, "warning: only this cluster can decrypt", "backup", file)
+	if list, err := os.ReadDir(dir); err != nil || len(list) != 1 {
+		t.Errorf("there are %v, %v", list, err)
+	}
+	if info, err := os.Stat(file); err != nil || info.Mode() != 0o600 {
+		t.Errorf("stat of the backup: %v, error %v, want a file with mode 0600", info, err)
+	}
+	want(0, "No changes", "restore", file)
+	want(0, "- service/", "delete", "service/www.example.com", "--yes")
+	want(0, "+ service/www.example.com", "restore", file, "--dry-run")
+	out := want(0, "Restored the backup of cluster test at revision", "restore", file)
+	if _, undo, ok := strings.Cut(out, "Undo: meridian "); !ok {
+		t.Errorf("there is no undo in\n%s", out)
+	} else {
+		want(1, "This deletes 1 object: service/www.example.com", strings.Fields(undo)...)
+		want(0, "- service/www.example.com", append(strings.Fields(undo), "--yes")...)
+	}
+
+	// A restore also deletes records created since the backup, so it asks for confirmation.
+	want(0, "", "zone", "set", "example.com", "new.example.com", "300", "A", "192.0.2.1")
+	want(1, "This deletes 1 set of records", "restore", file)
+	want(0, "Restored", "restore", file, "--yes")
+
+	// Back up and restore through pipes, with a passphrase.
+	t.Setenv("MERIDIAN_PASSPHRASE", "correct horse battery")
+	whole := want(0, "MERIDIAN BACKUP 1\n", "backup", "-")
+	other := apiServer(t, webtest.New()).URL
+	if out, code := runLine(t, other, "restore -", whole); code != 0 || !strings.Contains(out, "No undo") {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+	t.Setenv("MERIDIAN_PASSPHRASE", "")
+
+	// A file that is not a backup is neither restored nor overwritten.
+	text := filepath.Join(dir, "config.yaml")
+	for name, content := range map[string]string{text: "regions: []\n" + strings.Repeat("# more\n", 100), filepath.Join(dir, "cut"): whole[:len(whole)-1], filepath.Join(dir, "none"): ""} {
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want(1, "is not a Meridian backup", "restore", text)
+	want(1, "damaged or truncated", "restore", filepath.Join(dir, "cut"))
+	want(1, "the file is empty", "restore", filepath.Join(dir, "none"))
+	want(1, "is a directory", "restore", dir)
+	want(1, "is a directory", "backup", dir)
+	want(1, "no such file or directory", "backup", filepath.Join(dir, "nowhere", "x"))
+	want(1, "already exists and is not a backup", "backup", text)
+	want(0, "Wrote", "backup", filepath.Join(dir, "cut"))
+	want(1, "needs exactly one FILE", "backup")
+	want(1, "no such file", "backup", filepath.Join(dir, "new"), "--passphrase-file", filepath.Join(dir, "nowhere"))
+	want(1, "there is no passphrase in ", "backup", filepath.Join(dir, "new"), "--passphrase-file", filepath.Join(dir, "none"))
+
+	// Invalid input is reported in the user's own terms, before any request is sent.
+	lines := filepath.Join(dir, "lines")
+	if err := os.WriteFile(lines, []byte("correct horse\nbattery staple\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	want(1, "the passphrase in "+lines, "backup", filepath.Join(dir, "new"), "--passphrase-file", lines)
+	want(1, "cannot write to directory "+filepath.Join(dir, "nowhere")+": no such", "backup", filepath.Join(dir, "nowhere", "x"))
+	want(1, "the file name is empty", "backup", "")
+	var output bytes.Buffer
+	if code := execute(t.Context(), []string{"backup", filepath.Join(dir, "new"), "--addr", addr, "--token", "one\ntwo"}, nil, &output, &output); code != 1 || !strings.Contains(output.String(), "the API token contains a line break") {
+		t.Errorf("exit code %d: %s", code, output.String())
+	}
+	addr += "/api/v1/" // the form that the API documentation shows
+	want(0, "Wrote", "backup", file)
+}
