@@ -46,7 +46,7 @@ web/ui/node_modules/.installed: web/ui/package-lock.json
 	cd web/ui && npm ci --ignore-scripts --no-audit --no-fund && touch node_modules/.installed
 
 docs: ## write the manual's generated pages again, after a change to their sources
-	$(GO) run $(LAZY_GC) ./cmd/meridian/internal/reference
+	$(GO) run $(LAZY_GC) ./cmd/internal/manual/reference
 	$(GO) test $(LAZY_GC) -vet off ./cmd/meridian -run TestCommandsPage -update
 
 site: build ## the manual as a static website, in bin/site
@@ -109,7 +109,7 @@ MODULE = github.com/meridian-gtm/meridian
 # The tests of BLACK_BOX start the built program. Those of WITH_NODES start that, nodes in their own process, or other
 # servers.
 BLACK_BOX = $(filter ./cmd/internal/test/%,$(call mentioning,harness\.Main))
-WITH_NODES = ./raftstore ./dnsserver ./cmd/meridian/node $(call mentioning,(harness|peertest)\.[A-Z])
+WITH_NODES = ./raftstore ./dnsserver ./cmd/internal/node $(call mentioning,(harness|peertest)\.[A-Z])
 PROVIDER = ./cmd/terraform-provider-meridian
 
 # run_tests returns the command that tests the given packages. Flags of go test can follow it.
@@ -124,7 +124,7 @@ VERBOSE = $(if $(MERIDIAN_RESULTS),,-v)
 # The quick suite does not compile the packages whose tests all need real nodes or other servers, nor the Terraform
 # provider, whose libraries take a minute. Packages start in the order given, so the longest come first.
 QUICK_NODES = ./raftstore ./cmd/internal/test/e2e
-QUICK_FIRST = ./web ./cmd/meridian/node ./probes
+QUICK_FIRST = ./web ./cmd/internal/node ./probes
 NOT_QUICK = $(addprefix %/test/,bench conformance dnssec faults kubernetes packaging released terraform ttlwindow) $(PROVIDER)
 QUICK = $(QUICK_FIRST) $(filter-out $(QUICK_FIRST) $(QUICK_NODES) $(NOT_QUICK),$(call tested,./...))
 
@@ -179,7 +179,7 @@ test-slow-black-box: compile-black-box ## the long tier: the tests that start th
 	@$(LONG) $(call black_box,$(FOLDERS)) -timeout 180m
 
 # The tests of policy are mostly computation, which the race detector makes ten times slower, so they run with -short.
-SLOW_RACED = $(filter-out $(BLACK_BOX),$(sort $(RACED) $(call tested,./probes/... ./cmd/meridian/node/...) $(WITH_GOROUTINES)))
+SLOW_RACED = $(filter-out $(BLACK_BOX),$(sort $(RACED) $(call tested,./probes/... ./cmd/internal/node/...) $(WITH_GOROUTINES)))
 
 test-slow-race: ## the long tier: the race detector on every package that starts goroutines
 	@$(if $(RACE),,echo 'Skipped: the race detector, because a C compiler is not installed.')
@@ -200,7 +200,7 @@ PRIVILEGED = -run 'Priority|ICMP|Socket|TestExec|GracefulRestart|TestRecover|Tes
 
 test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
 	@[ "$$(id -u)" = 0 ] || { echo 'Not root, so the other targets have tested that already.'; exit; }; \
-	$(call run_tests,./cmd/meridian/node ./probes ./web ./dnsserver ./cmd/meridian/node/internal/datadir) -count 1 -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
+	$(call run_tests,./cmd/internal/node ./probes ./web ./dnsserver ./cmd/internal/node/internal/datadir) -count 1 -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
 
 test-complete: ## check that the results that .ci/run has left in bin/ci account for every test
 	$(TESTRUN) check bin/ci/*.jsonl
@@ -223,17 +223,17 @@ fuzz: ## every fuzz target whose name matches FUZZ, for FUZZTIME each, as in FUZ
 	done; [ -z "$$failed" ] || { git ls-files -o '*/testdata/fuzz/*' | xargs tail -v -n +1; echo "Findings in:$$failed"; exit 1; }
 
 sim: ## 1,000 random schedules of faults over five simulated machines, and 1,000 against what clients get
-	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -count 1 -run TestSimulation -timeout 120m ./cmd/meridian/node
+	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -count 1 -run TestSimulation -timeout 120m ./cmd/internal/node
 	MERIDIAN_SIM=1 $(GO) test -count 1 -run TestConfirmSurvivesPacketLoss ./probes
 	MERIDIAN_SIM=1 $(GO) test -count 1 -v -run TestSimulation ./policy/shed
 	RAPID_SEED=0 RAPID_CHECKS=500 $(GO) test -count 1 -timeout 60m ./policy/...
 
 sim-clients: ## only the 1,000 schedules against what clients get, and 20 of partial failures
-	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(TESTRUN) -units ./cmd/meridian/node -- $(TEST_FLAGS) -run TestSimulationOfClients -timeout 120m
-	MERIDIAN_SIM=100 $(TESTRUN) -units ./cmd/meridian/node -- $(TEST_FLAGS) -run TestSimulationOfBrownouts -timeout 120m
+	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(TESTRUN) -units ./cmd/internal/node -- $(TEST_FLAGS) -run TestSimulationOfClients -timeout 120m
+	MERIDIAN_SIM=100 $(TESTRUN) -units ./cmd/internal/node -- $(TEST_FLAGS) -run TestSimulationOfBrownouts -timeout 120m
 
 sim-edges: ## ten schedules against what clients get from five voters and 100 edges, a tenth of them dead, slow or cut off
-	MERIDIAN_SIM=$${MERIDIAN_SIM:-100} MERIDIAN_SIM_EDGES=100 $(GO) test -vet off -count 1 -run TestSimulationOfEdges -timeout 120m ./cmd/meridian/node
+	MERIDIAN_SIM=$${MERIDIAN_SIM:-100} MERIDIAN_SIM_EDGES=100 $(GO) test -vet off -count 1 -run TestSimulationOfEdges -timeout 120m ./cmd/internal/node
 
 e2e: PEERS += $(E2E_PEERS)
 e2e: build peers ## the end-to-end tests many times, with percentiles, and all stories of the UI; as root, with knot-resolver and nftables, also failover through real resolvers
@@ -318,7 +318,7 @@ packages-test: bin/tools/nfpm bin/tools/helm ## install, upgrade and remove the 
 
 bench: build ## the cost of an answer, compared with gdnsd, Knot DNS, NSD and PowerDNS where they are installed; draws docs/performance.svg
 	$(GO) test -run '^$$' -bench . -benchmem ./policy/snapshot ./policy/geo ./dnsserver/...
-	MERIDIAN_BENCH=1 MERIDIAN_BENCH_SVG=$(CURDIR)/docs/performance.svg $(GO) test -count 1 -v -run TestBench -timeout 90m -p 1 ./cmd/internal/test/bench ./cmd/meridian/node
+	MERIDIAN_BENCH=1 MERIDIAN_BENCH_SVG=$(CURDIR)/docs/performance.svg $(GO) test -count 1 -v -run TestBench -timeout 90m -p 1 ./cmd/internal/test/bench ./cmd/internal/node
 	MERIDIAN_BENCH=1 MERIDIAN_BENCH_CORES=2 MERIDIAN_BENCH_PEERS=gdnsd $(GO) test -count 1 -v -run TestBenchServers -timeout 30m ./cmd/internal/test/bench
 
 bench-everything: ## failovers, drains, plans and more with every feature switched on, at up to 10,000 services (needs nsd)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/cmd/internal/node"
 )
 
 // A loadedConfig is a node's configuration with its text.

@@ -22,8 +22,8 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/cmd/internal/manual"
+	"github.com/meridian-gtm/meridian/cmd/internal/node"
 )
 
 //go:embed demo_zone.txt

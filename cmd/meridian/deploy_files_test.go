@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
 // parseConfigFlag returns the value of --config in a command line, or an error if the binary would reject the line.

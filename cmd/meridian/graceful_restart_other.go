@@ -6,7 +6,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/cmd/internal/node"
 )
 
 // Other systems have no graceful restart and no systemd: a node is stopped and started again.

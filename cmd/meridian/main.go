@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/setup"
+	"github.com/meridian-gtm/meridian/cmd/internal/setup"
 )
 
 func main() {

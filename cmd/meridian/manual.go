@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
+	"github.com/meridian-gtm/meridian/cmd/internal/manual"
 	"github.com/meridian-gtm/meridian/docs"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/manual"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
 )
 
 func TestCommandsPage(t *testing.T) {

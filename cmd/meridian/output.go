@@ -15,7 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/logqueue"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/cmd/internal/node"
 )
 
 // jsonSetting matches the choice of JSON in a node's configuration, outside comments.

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/setup"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/cmd/internal/node"
+	"github.com/meridian-gtm/meridian/cmd/internal/setup"
 )
 
 // recoverCommand returns meridian recover, which rebuilds a cluster from one node after the majority is lost.

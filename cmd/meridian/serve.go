@@ -18,8 +18,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/memlimit"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/resolver"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/cmd/internal/manual"
+	"github.com/meridian-gtm/meridian/cmd/internal/node"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 

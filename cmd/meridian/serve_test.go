@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/cmd/internal/node"
 )
 
 func TestUIAddress(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -32,7 +32,7 @@ func declaredMetrics(t *testing.T) map[string]bool {
 	t.Helper()
 	names, literal := map[string]bool{}, regexp.MustCompile(`"([a-z_]+)"`)
 	prefix := regexp.MustCompile(`"(meridian_\w+_)" ?\+`)
-	for _, text := range goSources(t, "cmd/meridian/node", "dnsserver") {
+	for _, text := range goSources(t, "cmd/internal/node", "dnsserver") {
 		shared := prefix.FindStringSubmatch(text)
 		for _, m := range literal.FindAllStringSubmatch(text, -1) {
 			names[m[1]] = true

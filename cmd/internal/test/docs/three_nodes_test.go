@@ -16,9 +16,9 @@ import (
 	"github.com/miekg/dns"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
 // toLoopback maps the documentation networks (RFC 5737) to loopback addresses, so that the test probes nothing outside

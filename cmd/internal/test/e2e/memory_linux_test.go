@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 )
 
 // largePools returns a document with pools of 69,632 checks each. No node may probe their addresses.

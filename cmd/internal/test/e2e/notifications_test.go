@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/notify"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 )
 
 // notice is one notification in a webhook's body.

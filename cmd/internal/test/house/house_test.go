@@ -103,7 +103,7 @@ var bannedDependencies = []struct {
 	others string // regular expression
 	why    string
 }{
-	{"cmd/internal/cli", `^(cmd/meridian/node.*|policy/(change|snapshot)|raftstore.*|probes|dnsserver.*|web)$`,
+	{"cmd/internal/cli", `^(cmd/internal/node.*|policy/(change|snapshot)|raftstore.*|probes|dnsserver.*|web)$`,
 		"commands know the cluster by its API alone, so that whatever they do any program can do"},
 }
 

@@ -2,7 +2,7 @@ package house
 
 // commandImports has the rules for the packages in cmd, except for the node.
 var commandImports = importRules{
-	"cmd/meridian":                     {"cmd/internal/host", "cmd/internal/host/atomicfile", "raftstore", "policy", "policy/feature", "cmd/internal/host/localadmin", "cmd/meridian/node", "cmd/internal/cli", "cmd/internal/host/logqueue", "cmd/internal/host/memlimit", "cmd/meridian/internal/manual", "docs", "cmd/internal/host/resolver", "cmd/meridian/internal/setup"},
+	"cmd/meridian":                     {"cmd/internal/host", "cmd/internal/host/atomicfile", "raftstore", "policy", "policy/feature", "cmd/internal/host/localadmin", "cmd/internal/node", "cmd/internal/cli", "cmd/internal/host/logqueue", "cmd/internal/host/memlimit", "cmd/internal/manual", "docs", "cmd/internal/host/resolver", "cmd/internal/setup"},
 	"cmd/internal/externaldns":         {"web/api", "policy", "policy/zonefile"},
 	"cmd/internal/sidecar/accesslog":   {},
 	"cmd/internal/cli/dnscheck":        {"policy", "policy/dnskey", "policy/zonefile", "cmd/internal/host/dnsclient"},
@@ -18,13 +18,13 @@ var commandImports = importRules{
 	"cmd/internal/host/localadmin":     {},
 	"cmd/internal/host":                {"cmd/internal/host/atomicfile"},
 	"cmd/internal/host/logqueue":       {},
-	"cmd/meridian/internal/setup":      {"cmd/internal/host/localaddr", "cmd/internal/host/localadmin", "cmd/internal/host/memlimit", "cmd/meridian/node/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/internal/cli", "cmd/meridian/node", "cmd/internal/host/atomicfile"},
+	"cmd/internal/setup":               {"cmd/internal/host/localaddr", "cmd/internal/host/localadmin", "cmd/internal/host/memlimit", "cmd/internal/node/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/internal/cli", "cmd/internal/node", "cmd/internal/host/atomicfile"},
 	"cmd/internal/sidecar/shipper":     {"policy", "cmd/internal/sidecar/accesslog"},
 	"cmd/internal/host/localaddr":      {"policy"},
 	"cmd/internal/sidecar/webserver":   {"cmd/internal/host/atomicfile", "policy/wording"},
-	"cmd/meridian/internal/manual":     {},
+	"cmd/internal/manual":              {},
 	"cmd/internal/host/memlimit":       {},
-	"cmd/meridian/internal/reference":  {"cmd/meridian/node", "policy/alarm", "policy/assess"},
+	"cmd/internal/manual/reference":    {"cmd/internal/node", "policy/alarm", "policy/assess"},
 
 	"cmd/internal/cli": {
 		"cmd/internal/cli/accesscmd", "cmd/internal/cli/cmdutil",

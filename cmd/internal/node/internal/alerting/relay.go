@@ -1,0 +1,76 @@
+package alerting
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/notify"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+const (
+	relayTimeout     = 15 * time.Second // for one node's attempt at a receiver
+	mailRelayTimeout = 50 * time.Second // the same for a mail server
+)
+
+// Relay asks the other nodes in turn to send a message, until the receiver responds to one.
+func (w *Watcher) Relay(ctx context.Context, req notify.RelayRequest) (notify.RelayReply, error) {
+	timeout := relayTimeout
+	if o := w.State().Receivers.Ref(req.Receiver); o != nil && o.Spec.Email != nil {
+		timeout = mailRelayTimeout
+	}
+
+	var byProxy *notify.RelayReply
+	err := errors.New("no other node can be reached")
+	silent := ""
+	fresh := w.Vantage.FreshMembers()
+	for _, m := range find.Voters(w.State(), w.Peers.Self()) {
+		if !fresh(m.ID) {
+			continue
+		}
+
+		var reply notify.RelayReply
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		err = w.Peers.Call(ctx, m.Cluster, "relay-notice", req, &reply)
+		cancel()
+
+		switch _, unanswered := errors.AsType[*peer.CallError](err); {
+		case unanswered:
+			silent = m.Node
+		case err != nil:
+		case !reply.ByProxy:
+			return reply, nil
+		case byProxy == nil || reply.Code >= 500: // which, unlike a refusal, is retried
+			byProxy = &reply
+		}
+	}
+
+	switch {
+	case silent != "": // the message may have arrived
+		return notify.RelayReply{Error: "the leader cannot reach the receiver, and " + silent + " did not say whether it could"}, nil
+	case byProxy != nil:
+		return *byProxy, nil
+	}
+	return notify.RelayReply{}, err
+}
+
+// serveRelay sends a message for the leader.
+func (w *Watcher) serveRelay(ctx context.Context, from string, body []byte) ([]byte, error) {
+	var req notify.RelayRequest
+	if err := json.Unmarshal(body, &req); err != nil {
+		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
+	}
+	if from != w.Leaders.LeaderID() {
+		return nil, apierr.Errorf(apierr.Unavailable, "this node sends notifications only for its leader")
+	}
+
+	reply, err := w.Notifier.Relay(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(reply)
+}

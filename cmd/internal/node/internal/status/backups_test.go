@@ -1,0 +1,40 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+func TestPassphraseNotes(t *testing.T) {
+	for _, c := range []struct {
+		nodes string // each as KIND/ID
+		set   []byte
+		want  []string
+	}{
+		{"cluster cluster unknown", nil, nil},
+		{"none none", nil, nil},
+		{"own/a own/a", nil, nil},
+		{"own/a own/a", []byte{1}, []string{"of ns1, ns2 is"}},
+		{"own/a own/b", nil, []string{"of ns1 is", "of ns2 is"}},
+		{"cluster own/a none", nil, []string{"of ns2 is", "of ns3 have no"}},
+	} {
+		replies := []rpc.Reply[rpc.StatusReply]{{}} // one is unreachable
+		for i, node := range strings.Fields(c.nodes) {
+			kind, id, _ := strings.Cut(node, "/")
+			value := rpc.StatusReply{PassphraseID: id}
+			value.Backups = &policy.BackupStatus{Passphrase: kind}
+			replies = append(replies, rpc.Reply[rpc.StatusReply]{Member: policy.Member{Node: fmt.Sprint("ns", i+1)}, Value: value})
+		}
+
+		s := policy.NewState()
+		s.Cluster.Passphrase = c.set
+		if got := passphraseNotes(s, replies); !slices.EqualFunc(got, c.want, strings.Contains) {
+			t.Errorf("%s: got %q, want notes with %q", c.nodes, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,70 @@
+package status
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net"
+
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// callLocal is the call on the cluster port behind [Local].
+const callLocal = "local-status"
+
+// Local returns the cluster's status from the node that runs on this machine, or the reason that it is not ready. It
+// authenticates with the node's own certificate, because the node may have no Unix socket.
+func Local(ctx context.Context, cfg nodeconfig.Config) (status policy.ClusterStatus, err error) {
+	identity, err := datadir.New(cfg.DataDir).LoadIdentity("")
+	if err != nil {
+		return status, err
+	}
+
+	listener, err := net.Listen("tcp", "127.0.0.1:0") // every port needs one
+	if err != nil {
+		return status, err
+	}
+
+	port, stop, err := membership.StartPort(peer.Config{
+		Listener: listener, Identity: identity, Logger: slog.New(slog.DiscardHandler),
+	})
+	if err != nil {
+		return status, err
+	}
+	defer stop()
+
+	err = rpc.CallJSON(ctx, port, cfg.Cluster.Listen, callLocal, basicSettings(cfg), &status)
+	return status, err
+}
+
+// handleLocal serves [Local].
+func (svc *Service) handleLocal(ctx context.Context, _ string, body []byte) ([]byte, error) {
+	var settings string
+	if json.Unmarshal(body, &settings) != nil || settings != basicSettings(svc.Config) {
+		return nil, apierr.Errorf(apierr.Conflict, "the node still runs with its earlier settings")
+	}
+
+	if err := svc.Ready(); err != nil {
+		return nil, apierr.Errorf(apierr.Unavailable, "%v", err)
+	}
+	return json.Marshal(svc.BriefCluster(ctx))
+}
+
+// basicSettings returns the settings that init and join can change, in a form that can be compared.
+func basicSettings(c nodeconfig.Config) string {
+	text := fmt.Sprintln(c.Region, c.DNS.Listen, c.DNS.Advertise, c.API.Listen, c.Cluster.Advertise,
+		c.Probing.Allow, c.Probing.Reference)
+	if c.API.Loopback == "" { // the running node may be of the previous release, which compares this text
+		return text
+	}
+
+	https, _ := json.Marshal([]any{c.API.Loopback, c.API.TLS, c.ACME}) // these types always encode
+	return text + string(https)
+}

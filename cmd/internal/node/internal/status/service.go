@@ -1,0 +1,93 @@
+// Package status gathers what a node's components know into the node's own status, the cluster's status, and the
+// gauges about the node. It changes nothing. Start with [Service.Cluster].
+package status
+
+import (
+	"context"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/internal/node/crashloop"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/admission"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/breakglass"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/dnsreach"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/freshness"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/leader"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/losses"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/pathmtu"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/reload"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/split"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/stranded"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/transfers"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/versions"
+	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// Service reports on one node, and asks the other members for their reports. Its fields must be set before use.
+type Service struct {
+	Config  nodeconfig.Config
+	Version string // of the binary
+	Memory  int64  // bytes that the process may use; 0 if unknown
+	Started time.Time
+	Wall    func() time.Time // the clock that other members compare with theirs
+	Clock   timing.ClusterClock
+	ID      func() string // returns this node's member ID
+	State   func() *policy.State
+	Logs    func() assess.Logs
+
+	EdgeSetting  bool                  // as in node.yaml; Config.Edge follows the member record
+	RefreshVotes func(context.Context) // makes sure that the node has the vantages' reports
+
+	// Files.
+	Journal *datadir.Journal
+	Backups *datadir.BackupScheduler
+	Files   *reload.Files
+	ACME    *reload.ACME
+
+	// The cluster.
+	Port      *peer.Port
+	Peers     *rpc.Client
+	Members   *membership.Manager
+	Leaders   *membership.LeaderTracker
+	Freshness *freshness.Tracker
+	Stranded  *stranded.Guard
+	Paths     *pathmtu.Checker
+	Split     *split.Watcher
+	Losses    *losses.Watcher
+	Upgrade   *leader.UpgradeTimer
+	Versions  *versions.Guard
+	Admission *admission.Gate
+
+	// Serving and probing.
+	DNS        *dnsserver.Server
+	DNSReach   *dnsreach.Checker
+	Publisher  *publish.Publisher
+	Outgoing   *transfers.Outgoing
+	BreakGlass *breakglass.Controller
+	Vantage    *vantage.Vantage
+	Crashes    *crashloop.Guard
+}
+
+// callSite asks a voter only for its view of the other regions. The leader forwards it.
+const callSite = "site"
+
+// RegisterHandlers registers the calls by which other nodes, and [Local], ask for the status.
+func (svc *Service) RegisterHandlers(port *peer.Port) {
+	port.Handle(callSite, rpc.JSONHandler(func(string, struct{}) *rpc.SiteView { return svc.Split.View() }))
+	port.Handle(peer.CallStatus, rpc.JSONHandler(func(from string, req rpc.StatusRequest) rpc.StatusReply {
+		if req.Withholding {
+			svc.DNSReach.Excuse(from)
+		}
+		return svc.reply(req)
+	}))
+	port.Handle(callLocal, svc.handleLocal)
+}
