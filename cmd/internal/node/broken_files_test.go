@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodeconfig"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodetest"
 )
 
 func TestBrokenCertificateDoesNotStopDNS(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/events"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/window"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/find"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/trust"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"

@@ -12,11 +12,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/activity"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/drills"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/leader"
@@ -24,7 +25,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rekey"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/requests"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/restart"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"

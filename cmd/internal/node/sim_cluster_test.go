@@ -15,6 +15,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/breakglass"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
@@ -26,9 +28,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/island"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/stops"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/window"
 	"github.com/meridian-gtm/meridian/dnsserver"

@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/edge"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 )

@@ -18,8 +18,8 @@ import (
 
 	"golang.org/x/crypto/acme"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/egress"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/egress"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/change"

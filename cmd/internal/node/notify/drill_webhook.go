@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 

@@ -16,6 +16,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
@@ -24,8 +26,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/reload"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/restart"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/trust"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/versions"

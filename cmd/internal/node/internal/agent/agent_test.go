@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/agent"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodeconfig"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/notify"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/raftstore/peer"

@@ -4,7 +4,7 @@ import (
 	"log/slog"
 	"math"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/journal"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/raftstore"

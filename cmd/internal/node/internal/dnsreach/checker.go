@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/find"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 )
 

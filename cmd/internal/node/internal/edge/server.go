@@ -3,7 +3,7 @@ package edge
 import (
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/units"

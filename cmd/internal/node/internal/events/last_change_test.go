@@ -3,7 +3,7 @@ package events
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feed"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 )
 
 // logRenewal is how far ahead the action log of an incident that lasts is dated, and so how often it is renewed.

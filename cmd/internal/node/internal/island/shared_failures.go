@@ -3,7 +3,7 @@ package island
 import (
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"

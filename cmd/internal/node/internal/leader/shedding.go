@@ -3,7 +3,7 @@ package leader
 import (
 	"context"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy/shed"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )

@@ -6,9 +6,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/versions"
 	"github.com/meridian-gtm/meridian/policy"
 )

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodeconfig"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/versions"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/raftstore"

@@ -11,10 +11,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodeconfig"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/trust"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/versions"
 	"github.com/meridian-gtm/meridian/policy"

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"os"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/losses"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/timing"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 )
 
 // A node whose process or machine was paused still believes its state to be current. So when it wakes, it asks the

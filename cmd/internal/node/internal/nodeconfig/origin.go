@@ -5,7 +5,7 @@ import (
 	"net"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/egress"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/egress"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 )
 
 // AwaitState waits until LatestState has reached index, for [rpc.ConfirmTimeout] at most. Another goroutine copies

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 )
 

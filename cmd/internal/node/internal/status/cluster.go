@@ -7,11 +7,11 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/dnssec"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/pathmtu"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/split"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/stops"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/transfers"

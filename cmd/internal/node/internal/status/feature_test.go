@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 )

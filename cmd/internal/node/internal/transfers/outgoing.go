@@ -11,9 +11,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/dnsserver/xfrout"

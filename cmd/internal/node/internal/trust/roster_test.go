@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore/peer"

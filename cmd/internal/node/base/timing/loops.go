@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/cadence"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/cadence"
 )
 
 // Every calls do once per interval until ctx is done, aligned with the process's other periodic tasks. The first call
