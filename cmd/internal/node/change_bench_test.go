@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/events"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/window"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/events"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"

@@ -15,7 +15,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/activity"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/drills"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/freshness"
@@ -27,6 +26,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/restart"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/alarms"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/raftstore"
 )

@@ -17,7 +17,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/breakglass"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/drills"
@@ -31,6 +30,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/stops"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/window"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/alarms"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"

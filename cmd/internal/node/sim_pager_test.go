@@ -13,10 +13,10 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/island"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/split"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/notify"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/alarms"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/change"

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/dnstap"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/alerting"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/delegation"
@@ -29,7 +28,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/window"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/metrics"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/dnstap"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/metrics"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/auditlog"

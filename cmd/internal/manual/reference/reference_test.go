@@ -89,10 +89,10 @@ func TestNodeDefaultsAreReal(t *testing.T) {
 	}
 
 	// These defaults are applied where they are used, and not by the parser.
-	limit := constantValue(t, "cmd/internal/node/metrics", "defaultLimit")
+	limit := constantValue(t, "cmd/internal/node/telemetry/metrics", "defaultLimit")
 	late := map[string]string{
 		"metrics.maxServices": limit, "metrics.maxEndpoints": limit, "metrics.maxZones": limit,
-		"dnstap.every": constantValue(t, "cmd/internal/node/dnstap", "defaultEvery"),
+		"dnstap.every": constantValue(t, "cmd/internal/node/telemetry/dnstap", "defaultEvery"),
 	}
 
 	for _, key := range entriesOf[nodeKey](t, readNode) {

@@ -18,8 +18,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/alarms"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/metrics"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/alarms"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/metrics"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/dnsserver/answer"

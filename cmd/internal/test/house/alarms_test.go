@@ -13,7 +13,7 @@ var rawAlarm = regexp.MustCompile(`\.Raise(Critical|Warning|Note)\b|\bpolicy\.Al
 
 // Every alarm comes from the table, which also decides who hears of it.
 func TestHouseAlarmsComeFromTheTable(t *testing.T) {
-	const relaysFindings = "cmd/internal/node/internal/alarms/findings.go" // whose codes are in the table of policy/assess
+	const relaysFindings = "cmd/internal/node/telemetry/alarms/findings.go" // whose codes are in the table of policy/assess
 
 	for _, p := range listPackages(t) {
 		if p.path() == "policy" || p.path() == "policy/alarm" || strings.HasPrefix(p.path(), testTree) {

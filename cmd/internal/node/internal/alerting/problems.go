@@ -9,8 +9,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/notify"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/alarms"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/change"

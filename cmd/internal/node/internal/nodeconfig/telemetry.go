@@ -1,8 +1,8 @@
 package nodeconfig
 
 import (
-	"github.com/meridian-gtm/meridian/cmd/internal/node/dnstap"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/metrics"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/dnstap"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/metrics"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/events"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/events"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"

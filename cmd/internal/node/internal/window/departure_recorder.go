@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/metrics"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/metrics"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )

@@ -3,7 +3,7 @@ package events
 import (
 	"fmt"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/alarms"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/alarms"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/impact"
