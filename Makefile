@@ -200,7 +200,7 @@ PRIVILEGED = -run 'Priority|ICMP|Socket|TestExec|GracefulRestart|TestRecover|Tes
 
 test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
 	@[ "$$(id -u)" = 0 ] || { echo 'Not root, so the other targets have tested that already.'; exit; }; \
-	$(call run_tests,./cmd/internal/node ./probes ./web ./dnsserver ./cmd/internal/node/internal/datadir) -count 1 -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
+	$(call run_tests,./cmd/internal/node ./probes ./web ./dnsserver ./cmd/internal/node/local/datadir) -count 1 -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
 
 test-complete: ## check that the results that .ci/run has left in bin/ci account for every test
 	$(TESTRUN) check bin/ci/*.jsonl

@@ -1,6 +1,6 @@
 package node
 
-import "github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodeconfig"
+import "github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
 
 // Config is a node's own configuration file, which is not replicated. docs/reference/node.md describes its fields.
 type Config = nodeconfig.Config

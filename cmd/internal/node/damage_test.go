@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/crashloop"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/crashloop"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 )
 
 // With any one file damaged in any way, a node starts without a token under its old ID, serves, votes and has the

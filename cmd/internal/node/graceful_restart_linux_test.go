@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/restart"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/restart"
 )
 
 // Whatever happens to the new processes, a node answers every query, and is fully working after each attempt.

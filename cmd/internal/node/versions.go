@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/versions"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 )
 
 // CheckVersions returns an error if this is the first start of this version on the data of a node or agent, and a voter

@@ -15,7 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/acme"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/acme"
 )
 
 // httpsSettings say how the API is served to other machines: with a given certificate, one from ACME, or not at all.

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/acme"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/acme"
 )
 
 func TestBestAddresses(t *testing.T) {

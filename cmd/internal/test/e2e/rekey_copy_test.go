@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/crypto/chacha20poly1305"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/journal"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/journal"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"

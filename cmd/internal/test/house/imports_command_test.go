@@ -18,7 +18,7 @@ var commandImports = importRules{
 	"cmd/internal/host/localadmin":     {},
 	"cmd/internal/host":                {"cmd/internal/host/atomicfile"},
 	"cmd/internal/host/logqueue":       {},
-	"cmd/internal/setup":               {"cmd/internal/host/localaddr", "cmd/internal/host/localadmin", "cmd/internal/host/memlimit", "cmd/internal/node/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/internal/cli", "cmd/internal/node", "cmd/internal/host/atomicfile"},
+	"cmd/internal/setup":               {"cmd/internal/host/localaddr", "cmd/internal/host/localadmin", "cmd/internal/host/memlimit", "cmd/internal/node/local/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/internal/cli", "cmd/internal/node", "cmd/internal/host/atomicfile"},
 	"cmd/internal/sidecar/shipper":     {"policy", "cmd/internal/sidecar/accesslog"},
 	"cmd/internal/host/localaddr":      {"policy"},
 	"cmd/internal/sidecar/webserver":   {"cmd/internal/host/atomicfile", "policy/wording"},

@@ -3,7 +3,7 @@ package nodetest
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/restart"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/restart"
 )
 
 // An agent hands its ports over to a new process, and returns an error if that process fails.

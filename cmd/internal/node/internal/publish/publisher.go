@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/restart"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/restart"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/events"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/dnsserver/answer"

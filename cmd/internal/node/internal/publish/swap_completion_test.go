@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/restart"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/restart"
 )
 
 // The journal's state is published before any later one, however soon that arrives, so that its departures are seen.

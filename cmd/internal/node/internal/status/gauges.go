@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/reload"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/reload"
 )
 
 // RegisterMetrics registers the gauges about the node itself. Each is computed when it is scraped.

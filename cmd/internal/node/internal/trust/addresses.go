@@ -3,7 +3,7 @@ package trust
 import (
 	"slices"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 )
 
 // NodeAddrs returns the cluster addresses at which a member looks for its cluster: those in its file, those that it has

@@ -3,7 +3,7 @@ package nodeconfig
 import (
 	"crypto/tls"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/acme"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/acme"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 

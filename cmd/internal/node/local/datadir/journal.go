@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/journal"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/journal"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/raftstore"
 )

@@ -21,7 +21,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/reload"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/reload"
 )
 
 // shutdownTimeout is how long requests may go on once the node stops.

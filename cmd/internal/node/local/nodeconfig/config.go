@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/acme"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/egress"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/local/acme"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/document"
