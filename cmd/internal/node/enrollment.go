@@ -3,7 +3,7 @@ package node
 import (
 	"context"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/status"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/policy"

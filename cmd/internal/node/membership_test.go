@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
 )
 
 // Recovery rebuilds a one-node cluster from a stopped node's data directory, after the majority has been lost

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"

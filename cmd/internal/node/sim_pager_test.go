@@ -13,8 +13,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/split"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/island"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/split"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/notify"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/alarms"
 	"github.com/meridian-gtm/meridian/policy"

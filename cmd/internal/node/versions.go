@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/versions"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/versions"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 )
 

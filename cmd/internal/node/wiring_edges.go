@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/edge"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/edge"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 )

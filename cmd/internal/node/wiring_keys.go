@@ -1,9 +1,9 @@
 package node
 
 import (
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/edge"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/rekey"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/trust"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/edge"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/rekey"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/trust"
 )
 
 // connectKeys connects the components that keep the node's keys, and registers their handlers. It needs the journal, the

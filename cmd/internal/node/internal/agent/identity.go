@@ -8,9 +8,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/membership"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/trust"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/versions"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/trust"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/versions"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"

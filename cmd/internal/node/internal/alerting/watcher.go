@@ -13,7 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/stranded"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/vantage"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/leader"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/leader"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/drill"

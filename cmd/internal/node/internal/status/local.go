@@ -8,7 +8,7 @@ import (
 	"net"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/leader"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/leader"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/secondary"
 	"github.com/meridian-gtm/meridian/dnsserver"

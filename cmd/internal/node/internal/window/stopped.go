@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/stops"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/stops"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )

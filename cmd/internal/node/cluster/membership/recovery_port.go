@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/trust"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/trust"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )

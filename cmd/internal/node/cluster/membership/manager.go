@@ -13,8 +13,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/trust"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/versions"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/trust"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/versions"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"

@@ -6,7 +6,7 @@ import (
 	"os"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/losses"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/losses"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/raftstore"
 )

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/trust"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/trust"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"
