@@ -3,7 +3,7 @@ package node
 import (
 	"context"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/agent"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/health/agent"
 )
 
 // Agent is a cluster member that only probes. It holds neither the state nor the cluster key, and serves no DNS.

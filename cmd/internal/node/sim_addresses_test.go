@@ -12,7 +12,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/hostnames"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/health/hostnames"
 )
 
 // simLookup bounds the time until the leader has every vantage's lookup of a changed hostname, whose TTL is 5 s.

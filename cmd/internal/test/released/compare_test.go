@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/history"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/health/history"
 )
 
 // A source is where a node has its data from.

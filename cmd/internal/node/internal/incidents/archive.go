@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/history"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/health/history"
 )
 
 const (
