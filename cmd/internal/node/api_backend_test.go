@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/publish"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/window"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/publish"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/events"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
 	"github.com/meridian-gtm/meridian/dnsserver"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/island"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/island"
 	"github.com/meridian-gtm/meridian/policy"
 )
 

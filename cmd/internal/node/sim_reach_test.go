@@ -9,7 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/island"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/island"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
 )

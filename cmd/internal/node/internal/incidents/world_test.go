@@ -14,8 +14,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/window"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/publish"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/snapshot"

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/island"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/island"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/alarms"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"

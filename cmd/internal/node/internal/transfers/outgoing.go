@@ -13,7 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/publish"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/dnsserver/xfrout"

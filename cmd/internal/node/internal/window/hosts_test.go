@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/publish"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/publish"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/publish"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/publish"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/freshness"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/freshness"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/freshness"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/freshness"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/freshness"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 

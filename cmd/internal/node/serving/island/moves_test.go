@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/freshness"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
