@@ -22,11 +22,11 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/activity"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/drills"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/requests"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/restart"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/freshness"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/alarms"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/zones/transfers"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
