@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/window"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/drains/window"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/publish"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/events"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/window"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/drains/window"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 

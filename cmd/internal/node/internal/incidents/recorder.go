@@ -13,8 +13,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/drains/window"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/history"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/window"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
