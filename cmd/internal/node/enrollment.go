@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/status"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/reports/status"
 	"github.com/meridian-gtm/meridian/policy"
 )
 

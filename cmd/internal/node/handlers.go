@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/drains/requests"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/agent"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/incidents"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/reports/incidents"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/freshness"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/island"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/zones/delegation"

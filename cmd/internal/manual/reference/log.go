@@ -15,7 +15,7 @@ type logField struct{ Name, Text string }
 
 // readLog returns the events and fields that the comment on package activity lists.
 func readLog(repo fs.FS) ([]entry, error) {
-	p, err := parsePackage(repo, "cmd/internal/node/internal/activity")
+	p, err := parsePackage(repo, "cmd/internal/node/reports/activity")
 	if err != nil {
 		return nil, err
 	}

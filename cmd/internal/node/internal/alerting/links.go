@@ -3,7 +3,7 @@ package alerting
 import (
 	"net/url"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/incidents"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/reports/incidents"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
