@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/alerting"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/leader"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/losses"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
@@ -15,7 +16,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/drains/window"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/alerting"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/reports/incidents"

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/notify"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/notify"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
 )
 

@@ -11,12 +11,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/notify"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/notify"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/publish"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/stranded"
 	"github.com/meridian-gtm/meridian/policy"

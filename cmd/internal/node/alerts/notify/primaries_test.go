@@ -3,7 +3,7 @@ package notify
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/internal/paging"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/paging"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )

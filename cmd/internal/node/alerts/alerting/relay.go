@@ -6,8 +6,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/notify"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/notify"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
