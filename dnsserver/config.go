@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Config holds the operator's settings: the "dns" section of a node's configuration file. The zero value of each field

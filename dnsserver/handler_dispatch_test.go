@@ -10,7 +10,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 var handOffKey = &tsig.Key{Name: dnszone.MustName("key"), Algorithm: "hmac-sha256", Secrets: [][]byte{[]byte("0123456789abcdef")}}

@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // Request is a dynamic update, NOTIFY, transfer request or TSIG-signed query that was handed to a [Handler]. It is

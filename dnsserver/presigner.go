@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/dnsserver/limit"
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/dnsserver/limit"
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // SigningConfig limits the CPU time and memory of online DNSSEC signing.

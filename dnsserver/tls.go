@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // TLSConfig configures DNS over TLS (RFC 7858). The limits of TCPConfig apply, and TLS and TCP connections count

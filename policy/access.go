@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Limits on tokens.

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // addressSeparator sorts before every character of a name, so the checks of an endpoint's addresses directly follow the

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/internal/validate"
 	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"

@@ -3,7 +3,7 @@ package policy
 import (
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // The kinds of branch. Each is named after its key in the document.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/schedule"
 	"github.com/meridian-gtm/meridian/policy/secrets"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Limits and defaults of drills.

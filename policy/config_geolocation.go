@@ -3,7 +3,7 @@ package policy
 import (
 	"cmp"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // The values of Config.Geolocation: how finely the built-in data locates clients.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 func TestEndpointAddressFamilies(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/internal/jsonform"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/jsonform"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/location"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Region is a failure domain with a place, a provider and availability zones.

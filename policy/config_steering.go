@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/internal/caches"
+	"github.com/meridian-gtm/meridian/policy/base/caches"
 	"github.com/meridian-gtm/meridian/policy/location"
 )
 

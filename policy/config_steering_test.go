@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/internal/statehash"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/statehash"
 	"github.com/meridian-gtm/meridian/policy/location"
 )
 

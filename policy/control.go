@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/message"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Action is the kind of override that a control applies.

@@ -3,7 +3,7 @@ package policy
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 func TestTargetParsingAndCoverage(t *testing.T) {

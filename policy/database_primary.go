@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // ReplicationStatus is a database server's role and replication state, as observed by a probe. It is zero if the probe failed,

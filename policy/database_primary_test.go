@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestChoosePrimary(t *testing.T) {

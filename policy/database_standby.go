@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 

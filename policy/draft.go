@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/message"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Limits on drafts, canaries and reviews.

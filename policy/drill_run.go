@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/tail"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // DrillGrace is how long past a drill's deadline a node keeps applying the drill's effects if it has not learned that

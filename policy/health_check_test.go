@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestChecksAndTheirRevisions(t *testing.T) {

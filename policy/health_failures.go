@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Reliability is what one vantage's probes show about the share of probes that a target fails.

@@ -3,7 +3,7 @@ package policy
 import (
 	"encoding/binary"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Status is the health of a check or endpoint: up, down or unknown.

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/internal/jsonform"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/jsonform"
 )
 
 // zoneOf builds a zone from records of the form "NAME TTL TYPE DATA", with names relative to the apex.

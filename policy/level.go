@@ -3,7 +3,7 @@ package policy
 import (
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // SupportedFeatureLevel returns the highest feature level that this version and every member can apply, and the sorted labels of the

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Autoscalers reuse addresses, and default names come from addresses, so neither identifies the machine behind a

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // Cluster holds the cluster's identity, written at bootstrap, and its cluster-wide keys and login settings.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // NameLossRetention is how long a large loss of names is reported.

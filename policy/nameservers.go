@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"regexp"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // A Nameserver is the target of an NS record.

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // RebootLife is how long the drain of a rebooting server lasts at most. That is longer than a sidecar waits for its clients.

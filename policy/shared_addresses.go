@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // maxNamedTwins limits the endpoints that [Twins.String] names.

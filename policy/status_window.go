@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/tail"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // WindowSlack is how long a resolver may serve a record beyond its TTL, because it counts whole seconds (Unbound serves

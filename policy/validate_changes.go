@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/internal/validate"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/health"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // A simOutcome is the result of a simulated probe.

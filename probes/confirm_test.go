@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // confirmingChecks returns one check with interval 10s, timeout 1s, fall 3 and confirm 250ms.

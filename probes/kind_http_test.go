@@ -19,9 +19,9 @@ import (
 	"golang.org/x/net/websocket"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestHTTPStatus(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // mongoMock returns a handler that answers one command, hello or isMaster, with document, and rejects all others.

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
-	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // fakeNetwork is a dialer without sockets. An address connects if it is true in up, fails if it is false, and hangs if

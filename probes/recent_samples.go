@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // MaxRecentSamples is how many samples of each target are kept as evidence for operators.

@@ -14,9 +14,9 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // mysqlMock returns a handler for the MySQL protocol that accepts any login. It answers each statement from results,

@@ -17,7 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 	"github.com/meridian-gtm/meridian/raftstore/peer"

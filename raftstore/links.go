@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // Each voter calls the others regularly, and counts the calls that are late. TCP hides a lost packet, but not the time

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // blockedCalls lets calls time out if blocked holds their pair of addresses.

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // stateHolder holds this node's newest state, from the journal or from Raft, and notifies watchers when it changes. It

@@ -7,8 +7,8 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // BenchmarkStaticWarnings searches a million records for a drained endpoint's addresses. That takes about 0.2 s, in

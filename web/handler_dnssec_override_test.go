@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonesign"
 )

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/web/api"
 )

@@ -13,11 +13,11 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/tail"
-	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"

@@ -12,8 +12,8 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/budget"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/budget"
 	"github.com/meridian-gtm/meridian/web/internal/limits"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
 	"github.com/meridian-gtm/meridian/web/internal/queue"

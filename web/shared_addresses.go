@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // sharedAddresses returns, by control ID, the undrained endpoints and static records that share an address with an

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // maxExpansion limits the branches that one request may add through templates. Every node compiles each of them, and a

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 func TestLastReleaseFollowsChangelog(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/tfconfig"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/tfconfig"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // A saved plan can be applied long after it was made, and a write replaces a whole object. So each store compares the

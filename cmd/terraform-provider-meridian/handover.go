@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/tfconfig"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // checkNames fails the plan if a write would take a name out of DNS that the plan also creates, and reports whether the

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/tfconfig"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"

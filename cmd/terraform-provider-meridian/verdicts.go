@@ -12,7 +12,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/tfconfig"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/web/api"
 )

@@ -11,7 +11,7 @@ import (
 )
 
 // levelsFile defines the feature levels. It imports nothing, so it can be evaluated alone.
-const levelsFile = "policy/feature/levels.go"
+const levelsFile = "policy/base/feature/levels.go"
 
 // tagPattern splits a release's tag into its series, such as v1.2, and its patch number.
 var tagPattern = regexp.MustCompile(`^(v\d+\.\d+)\.(\d+)(?:-[0-9A-Za-z.-]+)?$`)

@@ -5,9 +5,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/prefetch"
 	"github.com/meridian-gtm/meridian/policy/geo"
-	"github.com/meridian-gtm/meridian/policy/prefetch"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 

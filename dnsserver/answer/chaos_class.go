@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // Chaos holds the answers to the conventional TXT queries of class CH that identify a server (RFC 4892). Queries for an

@@ -5,7 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 

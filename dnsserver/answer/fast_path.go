@@ -3,7 +3,7 @@ package answer
 import (
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // tryFastPath writes the most common responses directly from a batch lookup: addresses, signed or not, and unsigned

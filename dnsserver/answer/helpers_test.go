@@ -10,7 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/cookie"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )

@@ -9,8 +9,8 @@ import (
 	"unsafe"
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/prefetch"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/prefetch"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 

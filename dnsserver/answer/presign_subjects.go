@@ -4,7 +4,7 @@ import (
 	"iter"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 

@@ -5,7 +5,7 @@ import (
 	"hash/maphash"
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // zoneSeed seeds the hash in Outcome.Zone.

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 var randomZones = []string{"one.test.", "sub.one.test.", "two.test."}

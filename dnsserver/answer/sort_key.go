@@ -3,7 +3,7 @@ package answer
 import (
 	"unsafe"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // maxKey is the length of the longest sort key: escaping at most doubles a name's length.

@@ -2,7 +2,7 @@ package answer
 
 import (
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 

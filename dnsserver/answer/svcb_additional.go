@@ -2,7 +2,7 @@ package answer
 
 import (
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // Limits on the additional data of one response, so that no RRset makes a query expensive.

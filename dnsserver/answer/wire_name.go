@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // wireName holds a name in wire format and lower case. Each of its ancestors is a suffix of it.

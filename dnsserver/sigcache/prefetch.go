@@ -1,6 +1,6 @@
 package sigcache
 
-import "github.com/meridian-gtm/meridian/policy/prefetch"
+import "github.com/meridian-gtm/meridian/policy/base/prefetch"
 
 // PrefetchSlot starts loading the first hash slot that Find will read for s into the CPU cache.
 func (c *Cache) PrefetchSlot(s *Subject) {

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"sync/atomic"
 
-	"github.com/meridian-gtm/meridian/policy/prefetch"
+	"github.com/meridian-gtm/meridian/policy/base/prefetch"
 )
 
 // Bookmark points to the cached signatures of one RRset, to find them without hashing it. Its holder must always use it

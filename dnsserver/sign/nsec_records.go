@@ -5,7 +5,7 @@ import (
 	"encoding/base32"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 

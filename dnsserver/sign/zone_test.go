@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/probes/peertest"

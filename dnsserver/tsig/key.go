@@ -13,7 +13,7 @@ import (
 	"fmt"
 	"hash"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // Key is a TSIG key with its secrets in the clear.

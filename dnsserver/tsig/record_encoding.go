@@ -7,7 +7,7 @@ import (
 	"github.com/miekg/dns"
 	"golang.org/x/crypto/cryptobyte"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 const (

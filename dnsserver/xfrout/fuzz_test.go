@@ -9,7 +9,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // oneReplyConn is a fake connection to a secondary that returns one reply.

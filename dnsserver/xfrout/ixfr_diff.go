@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // An IXFR may change as many RRsets as the zone has records, within these bounds. Beyond that, AXFR is cheaper.

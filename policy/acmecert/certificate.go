@@ -2,7 +2,7 @@
 // protocol, which the node's package acme speaks. Start reading at [Certificate].
 package acmecert
 
-import "github.com/meridian-gtm/meridian/policy/dnszone"
+import "github.com/meridian-gtm/meridian/policy/base/dnszone"
 
 // Certificate is a TLS certificate from an ACME server. All nodes that want the same names share it.
 type Certificate struct {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // Nameservers compares the zones' nameservers with the nodes. It knows only the cluster's own records. A host that no

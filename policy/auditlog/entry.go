@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // Limits on the audit log in State. Older entries are evicted; a [Keeper] saves some of them.

@@ -8,7 +8,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 var testHeader = Header{Cluster: "c1", Node: "ns1", Version: "v1", TakenAt: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Revision: 17, Feature: 8}

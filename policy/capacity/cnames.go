@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // maxChain limits the CNAME records that are followed from an endpoint's host name.

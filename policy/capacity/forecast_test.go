@@ -13,15 +13,15 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 const threeRegions = `

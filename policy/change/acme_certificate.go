@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/acmecert"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 const (

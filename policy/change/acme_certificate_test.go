@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 func TestFailedOrdersBackOff(t *testing.T) {

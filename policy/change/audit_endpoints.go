@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // poolKind is the kind of object that holds endpoints.

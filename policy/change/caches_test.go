@@ -11,10 +11,10 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/internal/caches"
+	"github.com/meridian-gtm/meridian/policy/base/caches"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/safety"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // The tests in this file must not run in parallel with others, which would fill the caches.

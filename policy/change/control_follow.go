@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/internal/renames"
-	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // maxEscapeWarnings is how many of a change's escapes get a warning of their own.

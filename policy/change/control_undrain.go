@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // keepUndrains is the age at which the end of a drain is forgotten. The leader looks once a second, so it commits that

@@ -2,7 +2,7 @@ package change
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // RollCookies takes one step in the rollover of the DNS cookie key. The proposing leader supplies all random values.

@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // StartOutage starts a drill that simulates an outage, without a stored plan.

@@ -1,9 +1,9 @@
 package change
 
 import (
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // NoteProgress records the leader's news about a running step of a drill or failover: that it has stalled or goes on

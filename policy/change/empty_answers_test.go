@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // The zone's negative TTL is 60 s.

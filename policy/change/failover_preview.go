@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 

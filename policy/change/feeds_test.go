@@ -11,10 +11,10 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/feed"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // steeringCluster returns a cluster that accepts latencies and loads.

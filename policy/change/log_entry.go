@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // entryFormat is the first byte of every encoded change.

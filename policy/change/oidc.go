@@ -2,7 +2,7 @@ package change
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // PutOIDC sets the OIDC login settings, or turns OIDC off if they are nil. It ends all OIDC sessions.

@@ -2,7 +2,7 @@ package change
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // Preview returns the state that a change would produce. Unlike Apply, it records nothing,

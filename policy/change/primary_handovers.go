@@ -4,9 +4,9 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // StepPrimaries brings the database primaries of the given pools, and the handovers of drained primaries, up to the

@@ -1,6 +1,6 @@
 package change
 
-import "github.com/meridian-gtm/meridian/policy/feature"
+import "github.com/meridian-gtm/meridian/policy/base/feature"
 
 // NoteTrial records in the audit log that the checks of a change are about to be tried, and changes nothing else. The
 // reason in its envelope lists their destinations and the names of their secrets.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // AdoptPromotions is like [RecordVerdicts], but first records the promotions that nodes followed without the leader.

@@ -2,7 +2,7 @@ package change
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // drainForReboot drains a server for its own sidecar, unless it has such a drain already. All servers share the token, so

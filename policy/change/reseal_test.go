@@ -9,7 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/acmecert"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zonesign"

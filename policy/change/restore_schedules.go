@@ -2,8 +2,8 @@ package change
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // pauseSchedules keeps the scheduled drills in another cluster's backup from starting. That cluster may still be running,

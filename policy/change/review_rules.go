@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // undraftableKeyChanges lists the DNSSEC key changes that no draft can hold. Key-rollover review rules skip them, or

@@ -14,11 +14,11 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // worldPools are the property test's four pools, in three regions of two providers. The service all uses all of them,

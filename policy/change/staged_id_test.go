@@ -3,8 +3,8 @@ package change
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // JSON replaces bytes that are not UTF-8, so only binary bodies can bring them into the state.

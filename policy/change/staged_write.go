@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // Limits on staged writes. One that is not committed is dropped after an hour.

@@ -1,6 +1,6 @@
 package change
 
-import "github.com/meridian-gtm/meridian/policy/feature"
+import "github.com/meridian-gtm/meridian/policy/base/feature"
 
 // NoteStepDown records in the audit log that the lead was moved on request, and changes nothing else.
 type NoteStepDown struct {

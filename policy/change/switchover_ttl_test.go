@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // The service's TTL is 30 s, and the window adds one.

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // ValidationCache remembers the most recent configurations that are known to be valid, so that a change to a few pools

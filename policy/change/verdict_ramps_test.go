@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // reboot drains a server, and switches it off and on again. It returns the shares of the servers while it was off.

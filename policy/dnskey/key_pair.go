@@ -19,7 +19,7 @@ import (
 	"math/big"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // The algorithms that Meridian signs with.

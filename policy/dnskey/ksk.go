@@ -1,7 +1,7 @@
 package dnskey
 
 import (
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // SignedByKSK reports whether an RRset is signed by the zone's KSK. Those are the DNSKEY, CDS and CDNSKEY sets at the apex.

@@ -4,7 +4,7 @@ import (
 	"hash/fnv"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // maxBackdate is how many seconds before its first use a signature becomes valid, for resolvers with slow clocks.

@@ -5,7 +5,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/meridian-gtm/meridian/policy/internal/jsonform"
+	"github.com/meridian-gtm/meridian/policy/base/jsonform"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 

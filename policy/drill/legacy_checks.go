@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // Below feature.Outages, every node judges a drill from the raw verdicts, and must do so as earlier releases did.

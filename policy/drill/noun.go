@@ -3,7 +3,7 @@ package drill
 import (
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // withNoun puts a run's noun into a format that is written for a drill. The noun cannot be an argument, because the format

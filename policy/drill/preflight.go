@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/health"
-	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/schedule"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Names of the preflight checks. The leader runs those that need the cluster or an assessment of the answers.

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/safety"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // patience is how long a real run waits for a window or a ramp that is overdue. No expiry would end that wait, so the step

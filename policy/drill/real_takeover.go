@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // A real run ends any drill when its preflight begins. What both take out must stay out until the run's own drains are in

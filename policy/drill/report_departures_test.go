@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // departure returns the departure of an endpoint at second s of the test's clock, on two nodes, with a TTL of 30 s.

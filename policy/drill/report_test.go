@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 var update = flag.Bool("update", false, "rewrite testdata/*")

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // stagedRun returns a run that restores the pool us at a given second, before it drains the pool eu.

@@ -4,7 +4,7 @@ import (
 	"iter"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // TransferredName is a steered name that secondaries serve too, with the endpoints that are leaving its answers.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // AddSerial returns serial + by. It skips 0, which some servers take to mean "no zone" (RFC 2136 section 7.11).

@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/internal/statehash"
-	"github.com/meridian-gtm/meridian/policy/message"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/policy/base/statehash"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Latency holds the measured round-trip times between one group of clients and the regions.

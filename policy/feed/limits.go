@@ -3,7 +3,7 @@ package feed
 import (
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Limits and defaults of latency and load measurements.

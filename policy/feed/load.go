@@ -4,8 +4,8 @@ import (
 	"math"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/message"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Load is the reported load of an endpoint, pool, region or service.

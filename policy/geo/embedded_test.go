@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 func embeddedTable(t testing.TB) *Table {

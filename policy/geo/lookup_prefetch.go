@@ -3,7 +3,7 @@ package geo
 import (
 	"net/netip"
 
-	"github.com/meridian-gtm/meridian/policy/prefetch"
+	"github.com/meridian-gtm/meridian/policy/base/prefetch"
 )
 
 // Prefetch loads the memory that [Classes.Lookup] will read for an address into the CPU cache. That is a chain of three

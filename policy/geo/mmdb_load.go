@@ -13,7 +13,7 @@ import (
 	"github.com/oschwald/geoip2-golang/v2"
 	"github.com/oschwald/maxminddb-golang/v2"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // Load reads a City or Country database in MaxMind's MMDB format: GeoLite2, GeoIP2, DB-IP, or that of any vendor whose

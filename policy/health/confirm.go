@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Limits on the extra probes that a vantage sends to one target between two scheduled probes.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // DownDomains returns the failure domains that count as down, as a map from target ("region/us-east") to reason. down holds

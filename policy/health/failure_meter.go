@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // perServerScore is how much more evidence a pool needs for each further server. It exceeds what the servers gather

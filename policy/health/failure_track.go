@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // The evidence about a failure rate is a cumulative sum (Page's CUSUM), counted in failures: each failed probe adds 1,

@@ -3,7 +3,7 @@ package health
 import (
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Limits that keep a large outage from adding load.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // An Outcome classifies how a monitor reaches its verdicts after a region or provider is lost. Later values are worse.

@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // MaxError is the maximum length, in bytes, of the error text in a ballot or a failed lookup.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/internal/caches"
+	"github.com/meridian-gtm/meridian/policy/base/caches"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // A site holds the endpoints that have the same failure domains.

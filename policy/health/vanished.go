@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // Vanished returns the names of the endpoints of a pool whose time counts toward their removeAfter. They are down while

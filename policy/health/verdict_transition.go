@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // advanceVerdict moves a verdict one step towards the majority's status. It works like a circuit breaker: closed (up),

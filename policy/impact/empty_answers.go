@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // EmptyAnswerWarnings warns of the settings that a change adds to steer clients with an empty answer. Resolvers do not

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // maxChain is how many aliases are followed. DNAME records can form endless chains, and resolvers give up sooner.

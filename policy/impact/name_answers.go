@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/cowtree"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/cowtree"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // An answer ranks what a name gives its clients. A name stops resolving when its rank falls, so a TXT record that stays

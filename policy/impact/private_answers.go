@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // maxListed is how many warnings of one kind are listed, and how many names in each.

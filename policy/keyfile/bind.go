@@ -16,9 +16,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/textfile"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/textfile"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 

@@ -9,8 +9,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/meridian-gtm/meridian/policy/base/textfile"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
-	"github.com/meridian-gtm/meridian/policy/textfile"
 )
 
 const pemType = "PRIVATE KEY"

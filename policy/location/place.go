@@ -5,8 +5,8 @@ package location
 import (
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // Place is a location, given as latitude and longitude in degrees, as an IATA airport code, or as a cloud region such

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 func TestDetectionTime(t *testing.T) {

@@ -1,8 +1,8 @@
 package monitor
 
 import (
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // DefaultFailureLimit is the share of failed probes above which a monitor without maxFailureRate finds a target

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/internal/validate"
-	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 func (c *HTTPCheck) validate(at, key string, p *apierr.Problems) {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/internal/jsonform"
+	"github.com/meridian-gtm/meridian/policy/base/jsonform"
 )
 
 func TestParseJSONPath(t *testing.T) {

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/internal/jsonform"
+	"github.com/meridian-gtm/meridian/policy/base/jsonform"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/secrets"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Monitor configures how an endpoint is probed and how the results are judged. Exactly one of the fields from HTTP to

@@ -3,7 +3,7 @@ package monitor
 import (
 	"fmt"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // Set lists several monitors of one endpoint, and how many of them must be up for the endpoint to be up.

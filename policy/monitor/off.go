@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 
-	"github.com/meridian-gtm/meridian/policy/internal/jsonform"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/jsonform"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // plainMonitor is a Monitor without its JSON methods.

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/internal/jsonform"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/jsonform"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Recommended returns an HTTPS monitor with the recommended settings. Its timeout is the default, which follows the

@@ -1,7 +1,7 @@
 package monitor
 
 import (
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/internal/validate"
 )
 

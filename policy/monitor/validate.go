@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/internal/validate"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Validate adds the monitor's problems to p, under the JSON pointer at.

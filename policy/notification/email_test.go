@@ -3,7 +3,7 @@ package notification
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 func TestEmailAddresses(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"iter"
 
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 

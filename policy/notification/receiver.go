@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/internal/validate"
-	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 

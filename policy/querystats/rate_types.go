@@ -5,7 +5,7 @@ package querystats
 import (
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Summary summarizes the cluster's query rates and the health of its endpoints and services.

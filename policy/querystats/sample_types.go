@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Limits on query sampling.

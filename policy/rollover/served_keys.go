@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // LargestTTL returns the longest time that any answer from a zone may be cached. It reads the whole zone. steered is

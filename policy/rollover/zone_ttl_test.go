@@ -3,7 +3,7 @@ package rollover
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // The result is stored, so a node that has restarted must get the same one.

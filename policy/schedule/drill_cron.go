@@ -6,9 +6,9 @@ import (
 
 	"github.com/robfig/cron/v3"
 
-	"github.com/meridian-gtm/meridian/policy/internal/statehash"
-	"github.com/meridian-gtm/meridian/policy/message"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/policy/base/statehash"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Drill starts runs of a drill plan automatically.

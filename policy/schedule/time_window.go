@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // Window is a period in UTC. It either recurs on some weekdays between two times of day, possibly across midnight,

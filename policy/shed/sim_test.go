@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // An audience describes how slowly load follows the answers, beyond the resolvers' caches.

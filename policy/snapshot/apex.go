@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // zonesWithChangedApex returns the sorted keys of the zones whose signing, serial or expiry differs between two states.

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/steer"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Chases returns the chases on both sides of a service. It evaluates nothing.

@@ -9,11 +9,11 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/steer"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Local holds the inputs that only this node has. They are not part of the State or its hash.

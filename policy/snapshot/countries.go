@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/capacity"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // Reach describes which regions and endpoints currently answer each country.

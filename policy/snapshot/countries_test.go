@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feed"
 )
 

@@ -2,8 +2,8 @@ package snapshot
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/prefetch"
 	"github.com/meridian-gtm/meridian/policy/geo"
-	"github.com/meridian-gtm/meridian/policy/prefetch"
 )
 
 // Decide picks the answer to a query for a steered name. It is a pure function

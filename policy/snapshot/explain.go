@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
-	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )

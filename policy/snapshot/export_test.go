@@ -3,7 +3,7 @@ package snapshot
 import (
 	"net/netip"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // ClassOf returns a client's class for the service at an index.

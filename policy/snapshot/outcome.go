@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/steer"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // MaxVariants is the maximum number of different answers for one class of clients. Beyond it, the least likely ones are

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // sharingServices returns a state whose services alternate between two trees. Both use the pool shared0-eu, in a branch

@@ -3,7 +3,7 @@ package snapshot
 import (
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // isProof reports whether an RRset holds RRSIG, NSEC or NSEC3 records.

@@ -9,10 +9,10 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/location"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // This file generates random services with every kind of branch and option.

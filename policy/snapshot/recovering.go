@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // RecoveredUnderLoad returns the IDs of the checks that have stopped failing although their endpoints have all their

@@ -8,9 +8,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // A safety rule for automation changes an answer only where nothing is available, so it never serves down endpoints

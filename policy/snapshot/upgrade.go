@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // UpgradeWarnings names the shares and gradual drains in force whose clients would move if the feature level rose to level.

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/location"
-	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // maxMatchWarnings is the number of one match's entries that get a warning each.

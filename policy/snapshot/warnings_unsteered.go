@@ -5,7 +5,7 @@ import (
 	"iter"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // maxUnsteered limits the warnings about unsteered address records.

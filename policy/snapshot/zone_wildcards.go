@@ -3,7 +3,7 @@ package snapshot
 import (
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // wildcardState is what a zone keeps so that its wildcard services go on answering names that have only attribute

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // An addressRank orders the addresses of an endpoint, best first. Between the two named ones lie those of [Fallback].

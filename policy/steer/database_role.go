@@ -3,8 +3,8 @@ package steer
 import (
 	"slices"
 
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // followsPrimary reports whether a branch has role: primary and its pool's primary is known. The branch then serves

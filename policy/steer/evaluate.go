@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Tier is the degree to which an evaluation had to relax its requirements to find an answer (docs/design.md, "Never

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func ptr[T any](v T) *T { return &v }

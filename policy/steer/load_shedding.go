@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // Pressure describes a pool's load relative to its capacity. From feature.Shedding the leader reads the loads, and

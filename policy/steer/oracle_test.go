@@ -14,9 +14,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/location"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // An oracle evaluates a service by the rules of docs/traffic/steering.md and docs/reference/configuration.md, one rule

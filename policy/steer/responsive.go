@@ -2,7 +2,7 @@ package steer
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // A resortLimit holds the members that a lastResort mode leaves out. The zero value leaves out none.

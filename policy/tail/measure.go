@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // Lookback is how many seconds of data from before a drain [Measure] may use.

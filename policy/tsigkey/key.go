@@ -6,7 +6,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // Defaults and limits of TSIG keys.

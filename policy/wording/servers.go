@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/internal/caches"
+	"github.com/meridian-gtm/meridian/policy/base/caches"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // A Server is a machine as people know it. The endpoints that have one address in one region are one server, however

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // checkDelegationCycles warns of delegations that depend on each other (I-22). All name servers of each lie in another,

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // commonTLDs are top-level domains that are rarely used for anything else. Labels such as "us", "eu", "dev" and "app"

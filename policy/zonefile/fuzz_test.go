@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // FuzzParse checks that Parse never panics, that every rejection has a reason, and that every accepted zone survives a

@@ -3,7 +3,7 @@ package zonefile
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 func TestKeyRecordsAsPasted(t *testing.T) {

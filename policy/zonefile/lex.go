@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // A token is a word or quoted string, with its escapes intact.

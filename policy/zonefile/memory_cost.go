@@ -1,7 +1,7 @@
 package zonefile
 
 import (
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // Estimates of a node's peak allocation, in bytes, for importing one record.

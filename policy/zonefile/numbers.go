@@ -5,7 +5,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // parseSeconds parses a plain number of seconds, or BIND's form with units, such as 1h30m. The units w, d, h, m and s

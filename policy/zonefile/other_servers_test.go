@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // acceptLines returns the lines of testdata/accept.txt, which named-checkzone 9.18, nsd-checkzone 4.6 and Knot DNS 3.2

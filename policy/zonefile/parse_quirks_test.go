@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 const twoServers = "@ NS ns1.example.org.\n@ NS ns2.example.org.\n"

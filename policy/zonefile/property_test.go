@@ -10,7 +10,7 @@ import (
 	"github.com/miekg/dns"
 	"pgregory.net/rapid"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // drawWire draws a wire name below origin, with arbitrary bytes in its labels.

@@ -1,7 +1,7 @@
 package zonefile
 
 import (
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // checkAliasMode warns of SVCB and HTTPS data that clients ignore: parameters in AliasMode, and other records beside

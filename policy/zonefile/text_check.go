@@ -3,7 +3,7 @@ package zonefile
 import (
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // checkTexts warns of several SPF or DMARC records at a name, and of the quotes that word processors put in.

@@ -1,6 +1,6 @@
 package zonefile
 
-import "github.com/meridian-gtm/meridian/policy/dnszone"
+import "github.com/meridian-gtm/meridian/policy/base/dnszone"
 
 // indexRRset records delegations, DNAMEs and name servers for the later checks.
 func (c *checker) indexRRset(name dnszone.Name, set dnszone.RRset) {

@@ -1,8 +1,8 @@
 package zonesign
 
 import (
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Signing is the DNSSEC state of a zone that Meridian signs. Unsigned zones have none.

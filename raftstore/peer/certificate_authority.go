@@ -10,7 +10,7 @@ import (
 	"math/big"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // Lifetimes of certificates. A node renews its own when a third of its lifetime is left.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/netip"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // Delegation returns a delegation in which the parent lacks one of the zone's two nameservers.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/typed"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // maxDaysAhead is how far ahead the API lets a control be planned.

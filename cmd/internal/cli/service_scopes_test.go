@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/base/cowtree"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 

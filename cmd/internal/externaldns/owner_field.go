@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // ownerName is the owner of the pools, endpoints and services that the provider creates. All providers share it, because

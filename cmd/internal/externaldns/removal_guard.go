@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // An ExternalDNS that reads another annotation prefix than the resources use, as after an upgrade to 0.22, asks to

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // claimPrefix, followed by a DNS name, is the label key of an endpoint that ExternalDNS added for that name. A pool has

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/textfile"
+	"github.com/meridian-gtm/meridian/policy/base/textfile"
 )
 
 // cfBalancer is a Cloudflare load balancer.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // setAddresses sets e.Address for one distinct address, or e.Addresses for several.

@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 func readSeedFile(f *testing.F, name string) []byte {

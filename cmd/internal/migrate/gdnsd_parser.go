@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/textfile"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/textfile"
 )
 
 // vscfValue is a value in vscf, gdnsd's configuration language: a string, an array or an ordered hash.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"github.com/meridian-gtm/meridian/policy/textfile"
+	"github.com/meridian-gtm/meridian/policy/base/textfile"
 )
 
 // jsonValue is an undecoded JSON value and its position.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // monitorTimings returns a monitor with the timings in options. The PowerDNS defaults are a 5 s interval, a 2 s timeout

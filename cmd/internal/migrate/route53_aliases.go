@@ -1,7 +1,7 @@
 package migrate
 
 import (
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // copyStaticTargets gives a copy of its target's records to each alias that needs no service: one that is not for

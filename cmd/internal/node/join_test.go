@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // Each misconfigured start fails with a message that gives the remedy, and leaves the cluster unchanged.

@@ -11,9 +11,9 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 

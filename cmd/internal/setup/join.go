@@ -17,8 +17,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/host/memlimit"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
 	"github.com/meridian-gtm/meridian/policy/backup"
-	"github.com/meridian-gtm/meridian/policy/textfile"
+	"github.com/meridian-gtm/meridian/policy/base/textfile"
 )
 
 // ScheduleBackupsCommand returns the command that gives an existing node the backups that a new one gets.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localadmin"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // settings are the parts of node.yaml that init and join choose.

@@ -9,7 +9,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/textfile"
+	"github.com/meridian-gtm/meridian/policy/base/textfile"
 )
 
 const tokenPrefix = "merjoin_"

@@ -14,10 +14,10 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/logfeed"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/webserver"
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/feed"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // DefaultDir is the default of Config.Dir.

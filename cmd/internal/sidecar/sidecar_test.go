@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/webserver"
+	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/feed"
-	"github.com/meridian-gtm/meridian/policy/message"
-	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // referenceKeys gives the resource whose name a string holds, by the API key above the string. A key that has other

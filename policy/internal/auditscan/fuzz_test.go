@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy/auditlog"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // Scanning agrees with decoding, whatever users have put in the reason, the names and the maps of an object.

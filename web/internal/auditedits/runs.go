@@ -7,7 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // runDecisions says, by kind of change, what a person did to a run. The other changes of a run are the leader's.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 var hostname = regexp.MustCompile(`^[a-z0-9-]+(\.[a-z0-9-]+)*$`)

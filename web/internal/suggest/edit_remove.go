@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // removeServer removes the endpoints with the outline's address, and the pools that this empties.

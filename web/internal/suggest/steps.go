@@ -7,7 +7,7 @@ import (
 	"golang.org/x/net/publicsuffix"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 

@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // PrintCheckResult prints the errors and warnings found in a file, in the -o format. It returns ErrFound if there are

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/textfile"
+	"github.com/meridian-gtm/meridian/policy/base/textfile"
 )
 
 // ReadFile reads a file, or standard input for "-".

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 

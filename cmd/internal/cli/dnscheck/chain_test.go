@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/probes/peertest"

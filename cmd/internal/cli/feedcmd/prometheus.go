@@ -20,8 +20,8 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
+	"github.com/meridian-gtm/meridian/policy/base/textfile"
 	"github.com/meridian-gtm/meridian/policy/feed"
-	"github.com/meridian-gtm/meridian/policy/textfile"
 )
 
 const (

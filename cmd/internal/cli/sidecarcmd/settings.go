@@ -15,8 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar"
+	"github.com/meridian-gtm/meridian/policy/base/textfile"
 	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/textfile"
 )
 
 const (

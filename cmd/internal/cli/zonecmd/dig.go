@@ -23,7 +23,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // digQuery holds the question and flags of the dig command.

@@ -14,7 +14,7 @@ import (
 )
 
 // uncheckedFiles matches the files whose addresses are samples, are old on purpose, or must never change.
-var uncheckedFiles = regexp.MustCompile(`^(cmd/internal/manual/|cmd/internal/test/docs/links_test\.go|policy/message/legacy_formats\.go)`)
+var uncheckedFiles = regexp.MustCompile(`^(cmd/internal/manual/|cmd/internal/test/docs/links_test\.go|policy/base/message/legacy_formats\.go)`)
 
 // TestDocsLinks checks every reference to the manual in the tracked files, and every relative link in their Markdown. A
 // target must be a real page and section, because redirects work only on the site, and not on GitHub or in a package.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // previousBinary returns the path of the previous release's binary.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // upgradeCommands returns the upgrade commands in docs/operate/upgrade.md: for a node that can reload, for one that must

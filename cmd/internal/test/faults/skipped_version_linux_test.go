@@ -18,7 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // skippedCommit is release 0.7.0, which is too old to run beside this version.

@@ -28,7 +28,7 @@ func TestHouseGenericsStayThin(t *testing.T) {
 		}
 
 		if archive.Size() > c.limit {
-			t.Errorf("%s compiles to %d bytes; the limit is %d. Keep the methods of generic types out of reach of %s: see policy/cowtree/tree.go",
+			t.Errorf("%s compiles to %d bytes; the limit is %d. Keep the methods of generic types out of reach of %s: see policy/base/cowtree/tree.go",
 				c.pkg, archive.Size(), c.limit, c.reaches)
 		}
 	}

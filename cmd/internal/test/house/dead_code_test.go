@@ -10,7 +10,7 @@ import (
 )
 
 // onlyForTests lists the functions that the tests of other packages call.
-var onlyForTests = []string{"cmd/internal/manual/commands.go CommandsPage", "policy/internal/caches/caches.go Clear"}
+var onlyForTests = []string{"cmd/internal/manual/commands.go CommandsPage", "policy/base/caches/caches.go Clear"}
 
 // Some program reaches every function, except in web/api, which is for other programs, and in the helpers of tests.
 //

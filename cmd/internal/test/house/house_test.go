@@ -61,9 +61,9 @@ const testTree = "cmd/internal/test/"
 // policyLeaves are the packages below policy. A package that may import policy may import them too, and
 // the table of alarms.
 var policyLeaves = []string{
-	"policy/acmecert", "policy/apierr", "policy/auditlog", "policy/cowtree", "policy/dnszone", "policy/feature", "policy/feed",
+	"policy/acmecert", "policy/base/apierr", "policy/auditlog", "policy/base/cowtree", "policy/base/dnszone", "policy/base/feature", "policy/feed",
 	"policy/location", "policy/monitor", "policy/notification", "policy/querystats", "policy/schedule", "policy/secrets",
-	"policy/tail", "policy/textfile", "policy/tsigkey", "policy/units", "policy/zonesign",
+	"policy/tail", "policy/base/textfile", "policy/tsigkey", "policy/base/units", "policy/zonesign",
 }
 
 // policyModel is a regular expression for policy, its leaves and their internal helpers.
@@ -122,7 +122,7 @@ func TestHouseImports(t *testing.T) {
 		}
 
 		for _, i := range p.Imports {
-			if own, ok := strings.CutPrefix(i, module); ok && allowed != nil && own != "policy/message" && !slices.Contains(allowed, own) {
+			if own, ok := strings.CutPrefix(i, module); ok && allowed != nil && own != "policy/base/message" && !slices.Contains(allowed, own) {
 				t.Errorf("%s must not import %s", p.path(), own)
 			}
 			if strings.HasPrefix(i, module+testTree) && !strings.HasPrefix(p.path(), testTree) {

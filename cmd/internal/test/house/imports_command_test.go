@@ -2,7 +2,7 @@ package house
 
 // commandImports has the rules for the packages in cmd, except for the node.
 var commandImports = importRules{
-	"cmd/meridian":                     {"cmd/internal/host", "cmd/internal/host/atomicfile", "raftstore", "policy", "policy/feature", "cmd/internal/host/localadmin", "cmd/internal/node", "cmd/internal/cli", "cmd/internal/host/logqueue", "cmd/internal/host/memlimit", "cmd/internal/manual", "docs", "cmd/internal/host/resolver", "cmd/internal/setup"},
+	"cmd/meridian":                     {"cmd/internal/host", "cmd/internal/host/atomicfile", "raftstore", "policy", "policy/base/feature", "cmd/internal/host/localadmin", "cmd/internal/node", "cmd/internal/cli", "cmd/internal/host/logqueue", "cmd/internal/host/memlimit", "cmd/internal/manual", "docs", "cmd/internal/host/resolver", "cmd/internal/setup"},
 	"cmd/internal/externaldns":         {"web/api", "policy", "policy/zonefile"},
 	"cmd/internal/sidecar/accesslog":   {},
 	"cmd/internal/cli/dnscheck":        {"policy", "policy/dnskey", "policy/zonefile", "cmd/internal/host/dnsclient"},

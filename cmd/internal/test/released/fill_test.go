@@ -7,7 +7,7 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // A fixture has two parts with the same kinds of data, whose names begin with the part's. A node reads one from a saved

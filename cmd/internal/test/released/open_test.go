@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // newCurrentNode prepares a node of this version for a fixture's data. The servers that failed in the recording pass

@@ -16,7 +16,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // recordedHost has every address that is stored with a port. A node that opens the data calls some of them, so it is one

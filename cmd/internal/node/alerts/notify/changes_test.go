@@ -10,10 +10,10 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestNoticesNameARecentChange(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/paging"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/notification"

@@ -4,7 +4,7 @@ import (
 	"maps"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonesign"

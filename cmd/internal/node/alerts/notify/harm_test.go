@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // halfBreak makes some pools up, and unreliable.

@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode"
 
-	policymessage "github.com/meridian-gtm/meridian/policy/message"
+	policymessage "github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/paging"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // recoverCluster makes the survivor the only node.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/egress"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 

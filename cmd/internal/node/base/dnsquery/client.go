@@ -13,7 +13,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/probes"
 )

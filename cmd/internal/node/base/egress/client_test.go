@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 func TestRequestThatEndsAsItConnectsGetsNoConnection(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // Proxy configures the proxy for a node's HTTP requests. A nil *Proxy stands for direct connections.

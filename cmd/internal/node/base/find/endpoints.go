@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // Endpoint returns an endpoint and its pool by ID, which is "endpoint/POOL/NAME" or "POOL/NAME".

@@ -11,9 +11,9 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // A Gate follows the size of a node's state, and judges changes by it. Its exported fields must be set before use. It is

@@ -2,7 +2,7 @@ package admission
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // zoneSize returns the size of the zone with the given key. While a transfer arrives, the larger version counts, so

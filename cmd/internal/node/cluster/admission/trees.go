@@ -4,7 +4,7 @@ import (
 	"hash/maphash"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // This file follows package snapshot in what services share. Identically steered services are compiled once, and trees

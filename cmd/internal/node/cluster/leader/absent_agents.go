@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // absentAfter is how long an agent must be silent before verdicts stop waiting for its vote.

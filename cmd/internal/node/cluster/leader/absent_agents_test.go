@@ -7,7 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // Three agents among six vantages die. After a minute they are absent and verdicts resume. One that reports again is

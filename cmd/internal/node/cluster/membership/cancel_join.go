@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/versions"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )

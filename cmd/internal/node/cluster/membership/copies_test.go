@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 func TestRefuseCopy(t *testing.T) {

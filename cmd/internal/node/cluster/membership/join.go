@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/versions"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )

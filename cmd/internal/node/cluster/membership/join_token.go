@@ -4,7 +4,7 @@ import (
 	"crypto/hmac"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 

@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // StepDown makes the leader hand over to the node to, or to the best voter if to is empty, and returns the labels of the

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 

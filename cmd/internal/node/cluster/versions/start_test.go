@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/journal"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 

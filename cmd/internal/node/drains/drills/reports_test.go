@@ -9,8 +9,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/leader"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // envWithMissingNode is an environment in which one node is unreachable until a given time.

@@ -5,9 +5,9 @@ import (
 	"maps"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // progressRatio is how far traffic must fall below its lowest rate so far to count as progress, and not as noise.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/querystats"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Current rates cover ten seconds, and the history ten minutes and no more.

@@ -10,8 +10,8 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/querystats"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // sampleOf returns a sampled query that a resolver sent for a client subnet, with its response.

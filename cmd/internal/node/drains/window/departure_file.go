@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // checksumLineLength is the length of the file's first line, which has the checksum of the JSON that follows.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/metrics"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 func TestFailoverIsRememberedAfterDrainAndReturn(t *testing.T) {

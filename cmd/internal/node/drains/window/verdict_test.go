@@ -12,10 +12,10 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/shipper"
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/tail"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // twoServers returns a state with the endpoints web/a and web/b.

@@ -30,7 +30,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/restart"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/alarms"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/probes"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )

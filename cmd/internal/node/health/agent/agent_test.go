@@ -20,10 +20,10 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )

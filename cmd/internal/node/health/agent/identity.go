@@ -13,8 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/versions"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // EdgeProbes holds what an edge probes while it reaches no voter, and decides which of its failures count. The zero value

@@ -13,10 +13,10 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/probes"
 )
 

@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/health"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // ReportTable holds the latest report of every vantage, including this node.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // Once a node has a vantage's report, it gets updates instead. An update is the digest of the whole report, followed by

@@ -10,7 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/cadence"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // A vantage sends its report, or an update to it, once in each period. The period grows with the report, so that

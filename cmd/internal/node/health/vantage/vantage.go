@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/probes"

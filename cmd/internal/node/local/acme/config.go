@@ -17,8 +17,8 @@ import (
 	"golang.org/x/crypto/acme"
 
 	"github.com/meridian-gtm/meridian/policy/acmecert"
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // The listeners that can use the certificate.

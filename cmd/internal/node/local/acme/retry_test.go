@@ -12,9 +12,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/egress"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 func TestOrdersWaitForRetryAfter(t *testing.T) {

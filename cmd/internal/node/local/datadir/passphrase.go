@@ -11,7 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // derive returns a text that depends on a cluster key and a purpose, and reveals neither.

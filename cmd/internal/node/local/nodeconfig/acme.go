@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/acme"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // ACMEForAPI reports whether the API uses the ACME certificate. Certificate files take precedence.

@@ -3,8 +3,8 @@ package nodeconfig
 import (
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Backup configures the node's scheduled backups of the state.

@@ -20,10 +20,10 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/egress"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/acme"
 	"github.com/meridian-gtm/meridian/dnsserver"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/textfile"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/textfile"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Config is a node's own configuration file. It is not replicated.

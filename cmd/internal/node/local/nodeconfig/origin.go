@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/egress"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // maxURLLength limits api.url, so that links leave room in a chat message.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // CheckStart returns an error if this machine cannot give a valid configuration what it needs to start: its data

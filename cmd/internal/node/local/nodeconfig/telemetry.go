@@ -3,7 +3,7 @@ package nodeconfig
 import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/dnstap"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/metrics"
-	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
 // Metrics configures which objects have metrics of their own, and who may read them.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 func TestUpgradeIsJudgedByTheLiveLevel(t *testing.T) {

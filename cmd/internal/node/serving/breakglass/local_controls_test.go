@@ -16,8 +16,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // testController is a break-glass controller with a fake clock and leader. It records the drains published last.

@@ -3,7 +3,7 @@ package island
 import (
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Countdowns returns how soon verdicts may change, by check ID. The caller must not modify the result.

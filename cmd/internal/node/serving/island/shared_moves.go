@@ -5,7 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // meetingTime is how long nodes may take to exchange a message once they can reach each other: one call that times out,

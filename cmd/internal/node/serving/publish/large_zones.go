@@ -6,7 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/base/cowtree"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // Some edges are always down, so the table of alarms lowers most of their problems, and each kind is one alarm that names

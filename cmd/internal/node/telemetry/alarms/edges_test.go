@@ -9,7 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
-	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // clusterWithEdges returns the status of some sound voters and edges. The first lost edges have been silent for a minute.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 func TestReferencesOutsideAllRegions(t *testing.T) {

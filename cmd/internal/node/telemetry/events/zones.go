@@ -5,7 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/telemetry/alarms"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/rollover"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/dnsquery"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/probes"
 )

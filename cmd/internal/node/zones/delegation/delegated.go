@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // memberAddresses returns the IP addresses of the members' cluster, API and DNS listeners.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // A zone that is delegated only to other providers is wrong, even if its parent and its NS records agree.

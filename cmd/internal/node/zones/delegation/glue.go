@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // glueWarnings warns of in-zone nameservers that have no address in the zone, or another one in the parent's glue.

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/dnsquery"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // nodeHosts holds, by label, the addresses and hostnames at which each node serves DNS.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/dnsquery"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/probes"
 )

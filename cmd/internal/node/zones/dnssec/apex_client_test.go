@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )

@@ -10,8 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 

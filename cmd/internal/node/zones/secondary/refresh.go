@@ -11,9 +11,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/budget"
+	"github.com/meridian-gtm/meridian/policy/base/budget"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // skipAfterTimeout is how long a primary that timed out is skipped, so that thousands of zones do not each wait for it.

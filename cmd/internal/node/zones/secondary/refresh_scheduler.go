@@ -12,9 +12,9 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/cadence"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/budget"
+	"github.com/meridian-gtm/meridian/policy/base/budget"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const (

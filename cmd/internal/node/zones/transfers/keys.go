@@ -3,7 +3,7 @@ package transfers
 import (
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
 
 // UnsealKey returns a state's TSIG key with its secrets, or nil if it does not exist or cannot be unsealed.

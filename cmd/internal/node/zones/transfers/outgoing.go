@@ -18,7 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/dnsserver/xfrout"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/probes"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )

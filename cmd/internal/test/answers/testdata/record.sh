@@ -1,7 +1,7 @@
 #!/bin/sh
 # Records what a release's own code answers for the scenarios of corpus_test.go.
 #
-# For 28b444f2, a later policy/cowtree was put in first. It has the same behavior, and compiles much faster.
+# For 28b444f2, a later policy/base/cowtree was put in first. It has the same behavior, and compiles much faster.
 #
 # Usage: record.sh COMMIT FEATURE_LEVEL
 set -eu

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // SyntaxProblems returns the problems in err that libraries have found.

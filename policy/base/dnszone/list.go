@@ -1,6 +1,6 @@
 package dnszone
 
-import "github.com/meridian-gtm/meridian/policy/message"
+import "github.com/meridian-gtm/meridian/policy/base/message"
 
 // MaxListed is how many names [List] spells out.
 const MaxListed = 3

@@ -12,7 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/base/cowtree"
 )
 
 // zoneOracle is a reference model of a zone, as plain maps.

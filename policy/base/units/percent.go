@@ -4,9 +4,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/internal/jsonform"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/jsonform"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // Percent is a whole percentage, written as "50%" in a document. Zero means unset.

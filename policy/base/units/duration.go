@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/internal/jsonform"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/jsonform"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // Duration is a time.Duration that a document writes as "500ms", "30s", "2h", "90d" or as a whole number of seconds.

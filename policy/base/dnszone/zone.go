@@ -8,9 +8,9 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/cowtree"
-	"github.com/meridian-gtm/meridian/policy/internal/statehash"
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/cowtree"
+	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/policy/base/statehash"
 )
 
 // MaxTTL is the largest TTL, in seconds (RFC 2181 section 8).

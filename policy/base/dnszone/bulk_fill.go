@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/base/cowtree"
 )
 
 // Filler bulk-loads RRsets into an empty zone, in canonical order of names and then by type. That takes a fraction of

@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/meridian-gtm/meridian/policy/internal/statehash"
+	"github.com/meridian-gtm/meridian/policy/base/statehash"
 )
 
 // table is like a generated table, for any type of value.

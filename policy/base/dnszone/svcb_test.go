@@ -3,7 +3,7 @@ package dnszone
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/internal/jsonform"
+	"github.com/meridian-gtm/meridian/policy/base/jsonform"
 )
 
 func TestReadSVCB(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // CheckLabel returns an error unless s is a valid object name: 1 to 63 letters, digits, dots, dashes and underscores,

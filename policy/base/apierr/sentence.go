@@ -3,7 +3,7 @@ package apierr
 import (
 	"errors"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // WithSentence makes the message a [message.Sentence] with the given code and arguments, and returns e.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // Name is an absolute DNS name in lower-case, uncompressed wire form (RFC 1035 section 3.1): length-prefixed labels,

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // Limits of Collect.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // Kind classifies an Error. Package web maps each kind to one HTTP status; nothing else decides statuses.
