@@ -9,7 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 )
 
 func TestTSIGQueryIsAnsweredOverTheSigningBudget(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
 
 // A flood of refusals evicts no successful change. Beyond their quota they are only counted, and the next entry records

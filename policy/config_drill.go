@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/schedule"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/schedule"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 // Limits and defaults of drills.

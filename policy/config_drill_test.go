@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/schedule"
+	"github.com/meridian-gtm/meridian/policy/model/schedule"
 )
 
 func TestDrillPlansAreChecked(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 func TestReceiversAreValidated(t *testing.T) {

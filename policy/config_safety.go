@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/internal/validate"
+	"github.com/meridian-gtm/meridian/policy/model/validate"
 )
 
 // The values of SafetyRule.AppliesTo.

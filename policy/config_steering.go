@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/base/caches"
-	"github.com/meridian-gtm/meridian/policy/location"
+	"github.com/meridian-gtm/meridian/policy/model/location"
 )
 
 // Steering is a branch of the steering tree. Exactly one of Pool, Template,

@@ -7,7 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/statehash"
-	"github.com/meridian-gtm/meridian/policy/location"
+	"github.com/meridian-gtm/meridian/policy/model/location"
 )
 
 // Services with equal branches share one copy, and a difference in any field gives a different SteeringID.

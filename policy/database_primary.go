@@ -10,7 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // ReplicationStatus is a database server's role and replication state, as observed by a probe. It is zero if the probe failed,

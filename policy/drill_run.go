@@ -6,7 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/model/tail"
 )
 
 // DrillGrace is how long past a drill's deadline a node keeps applying the drill's effects if it has not learned that

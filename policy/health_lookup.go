@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // A ProbeLookup says where a probe of a hostname failed, so that vantages can tell whether they tried the same server.

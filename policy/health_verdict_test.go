@@ -3,7 +3,7 @@ package policy
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // An endpoint's health combines the verdicts of all, any or some of its monitors.

@@ -3,16 +3,16 @@
 package policy
 
 import (
-	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/base/cowtree"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/feed"
-	"github.com/meridian-gtm/meridian/policy/location"
-	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/secrets"
-	"github.com/meridian-gtm/meridian/policy/tsigkey"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/policy/model/acmecert"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
+	"github.com/meridian-gtm/meridian/policy/model/location"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 )
 
 // BoolTable maps strings to values of type bool. [cowtree.Table] describes its methods.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/message"
-	"github.com/meridian-gtm/meridian/policy/feed"
-	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
+	"github.com/meridian-gtm/meridian/policy/model/tail"
 )
 
 // TailQuery returns the query for the traffic at some endpoints between two times of the state clock. end is 0 while

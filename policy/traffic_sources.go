@@ -3,7 +3,7 @@ package policy
 import (
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 // KnownSources iterates over the access logs and loads that have reported and have not been forgotten. Below

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // maxPriorityRun is how many probes with priority start before a routine one does, so that one outage cannot hide the next.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // A kind of monitor is a field of Monitor that points to a type whose name ends in Check. This test names the places that
@@ -31,10 +31,10 @@ func TestEveryMonitorKindIsComplete(t *testing.T) {
 		reflect.ValueOf(&m).Elem().FieldByIndex(field.Index).Set(reflect.New(field.Type.Elem()))
 
 		if m.Kind() != key {
-			t.Errorf("%s is missing from Monitor.kinds in policy/monitor/monitor.go", key)
+			t.Errorf("%s is missing from Monitor.kinds in policy/model/monitor/monitor.go", key)
 		}
 		if !strings.Contains(withoutKind[0].Message, key) {
-			t.Errorf("%s is missing from the list of kinds in policy/monitor/validate.go", key)
+			t.Errorf("%s is missing from the list of kinds in policy/model/monitor/validate.go", key)
 		}
 		if Kinds()[key] == nil && m.Signal == nil {
 			t.Errorf("%s is missing from Kinds in probes/kinds.go", key)
@@ -54,13 +54,13 @@ func TestEveryMonitorKindIsComplete(t *testing.T) {
 		if role := settings.FieldByName("Role"); role.IsValid() {
 			role.SetString(monitor.RoleObserve)
 			if !m.ObservesRoles() {
-				t.Errorf("%s is missing from Monitor.requiredRole in policy/monitor/database.go", key)
+				t.Errorf("%s is missing from Monitor.requiredRole in policy/model/monitor/database.go", key)
 			}
 		}
 		if pin := settings.FieldByName("Pin"); pin.IsValid() {
 			pin.Set(reflect.New(pin.Type().Elem()))
 			if m.Pin() == nil {
-				t.Errorf("%s is missing from Monitor.Pin in policy/monitor/tls_settings.go", key)
+				t.Errorf("%s is missing from Monitor.Pin in policy/model/monitor/tls_settings.go", key)
 			}
 		}
 

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 	"github.com/meridian-gtm/meridian/probes/internal/route"
 	"github.com/meridian-gtm/meridian/probes/internal/timeout"
 )

@@ -13,7 +13,7 @@ import (
 	"syscall"
 
 	"github.com/meridian-gtm/meridian/policy/health"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // failure is a probe error with a known cause. Its text never quotes the target's response.

@@ -13,8 +13,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 var (

@@ -7,7 +7,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // Constants of Cassandra's native protocol, version 4, which ScyllaDB and Cassandra 2.2 and later support.

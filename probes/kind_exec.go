@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // probeExec runs a local program. The monitor gives only a name, which the node's own configuration maps to a path, so

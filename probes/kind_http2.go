@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // exchangeHTTP2 sends one HTTP/2 request on conn. The transport cannot dial any other connection, and ends when conn is

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // TestResetAfterResponse acts like a script under xinetd, whose unread request turns its close into a reset.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // redirectStatuses lists the status codes that a probe can follow.

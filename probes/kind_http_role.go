@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // detectHTTPRole finds a database's role from the HTTP agent beside it. Patroni reports the role in its response body,

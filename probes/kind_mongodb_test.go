@@ -11,7 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // mongoMock returns a handler that answers one command, hello or isMaster, with document, and rejects all others.

@@ -10,7 +10,7 @@ import (
 	"io"
 	"net"
 
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // mysqlFilter is the driver's connection to a server. It handles TLS itself, so that it sees every packet, and has two

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 	"github.com/meridian-gtm/meridian/probes/internal/timeout"
 )
 

@@ -5,7 +5,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // maxTCPReply is the number of bytes in which a probe looks for the expected reply.

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 func TestTCP(t *testing.T) {

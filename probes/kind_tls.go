@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/health"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // probeTLS succeeds if the handshake completes, with one of the monitor's ALPN protocols and a certificate that remains

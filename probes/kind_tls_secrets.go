@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // loadTrust loads the CAs, pins and client certificate that a monitor names into t.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/health"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 	"github.com/meridian-gtm/meridian/probes/internal/trust"
 )
 

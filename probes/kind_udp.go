@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // probeUDP sends one datagram and checks the first reply.

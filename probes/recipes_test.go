@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // mostExchanges holds the round trips that a probe makes after it has connected, with TLS 1.2, a login and a role.

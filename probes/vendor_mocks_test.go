@@ -15,8 +15,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 // mysqlMock returns a handler for the MySQL protocol that accepts any login. It answers each statement from results,

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 // fakeClocks simulates the clocks of a machine that a test can reboot, advance and set wrong.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/assess"
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"

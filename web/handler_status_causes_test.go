@@ -6,7 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
-	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/model/tail"
 )
 
 func TestHeadlineCountsEveryKindOfOutage(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 	"github.com/meridian-gtm/meridian/web/internal/limits"
 )
 

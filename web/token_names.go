@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
 
 // revokedTokens indexes the names of revoked tokens for as long as the audit log has them. From feature.JobTokens, the

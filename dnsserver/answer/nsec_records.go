@@ -5,7 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 )
 
 // typeNXNAME marks, in a compact denial, a name that does not exist (RFC 9824 section 2).

@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 )
 
 // The debts of the signing budget at which signing stops. It stops first for names that clients invent, so that a flood

@@ -3,8 +3,8 @@ package answer
 import (
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // zoneSecurity holds the DNSSEC state of a signed zone: its keys, its kind of denial and any NSEC3 chain.

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/auditlog"
-	"github.com/meridian-gtm/meridian/policy/internal/auditscan"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
+	"github.com/meridian-gtm/meridian/policy/model/auditscan"
 )
 
 const (

@@ -3,7 +3,7 @@ package assess
 import (
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
 
 // isLegacyUndo reports whether an entry may be an undo from below feature.Undos, which only its reason marks. An entry

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 // A Job is one thing that a sidecar does. Nodes exchange it as JSON.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 // addReporter adds a sidecar or log for the server of the pool us.

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/impact"
-	"github.com/meridian-gtm/meridian/policy/internal/auditscan"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
+	"github.com/meridian-gtm/meridian/policy/model/auditscan"
 )
 
 // suspectWindow is how long after a change trouble may begin and still be attributed to it.

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 // siteLoads holds the load of each site.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/model/acmecert"
 )
 
 const (

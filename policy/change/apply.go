@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
 
 // MaxRequests is how many outcomes the state keeps by request ID. A retry within that many writes gets the stored

@@ -16,9 +16,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/feed"
-	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 // drawChange draws a random change, which the state may accept or reject.

@@ -9,8 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 	"github.com/meridian-gtm/meridian/policy/rollover"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // SignZone sets a zone's signing policy, and signs the zone if it is unsigned. It cancels UnsignZone.

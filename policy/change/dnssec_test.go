@@ -14,8 +14,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 	"github.com/meridian-gtm/meridian/policy/rollover"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // keyRecord returns the DNSKEY RDATA of test key n.

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/location"
+	"github.com/meridian-gtm/meridian/policy/model/location"
 )
 
 // createDraft creates a draft of a batch of changes, and returns its ID.

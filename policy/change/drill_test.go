@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/schedule"
+	"github.com/meridian-gtm/meridian/policy/model/schedule"
 )
 
 // drillCluster is a test cluster that also plays the leader's part in drills. It keeps no memory between rounds, so

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // newDatabaseFailover is like newFailoverCluster, with the database of databaseCluster.

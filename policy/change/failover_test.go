@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/schedule"
+	"github.com/meridian-gtm/meridian/policy/model/schedule"
 )
 
 var (

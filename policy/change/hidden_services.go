@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/impact"
-	"github.com/meridian-gtm/meridian/policy/tsigkey"
+	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 // twoTeams has the objects of the team shop, and those of the team pay, whose pools use some of shop's monitors.

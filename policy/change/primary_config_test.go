@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // A drained primary's pool can drop its switchover settings in any phase. Meridian then abandons the switchover and

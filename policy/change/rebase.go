@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
 
 // Drafts and undos hold whole pools, while servers register and leave all the time. Rebasing adds those writes to the

@@ -5,7 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 func TestNewReceiversWaitForTheirLevel(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/tsigkey"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 )
 
 // clusterWithKeys returns a cluster with a signed zone and a TSIG key.

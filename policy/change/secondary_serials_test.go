@@ -12,8 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/edition"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 	"github.com/meridian-gtm/meridian/policy/rollover"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // mustWarn fails the test unless an outcome has a warning that contains want.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/internal/renames"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 // followSources expects the logs and loads of drained endpoints under their new names. They are silent until they report

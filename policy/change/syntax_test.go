@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 // rejectedURL stands for a URL that the proposer's library accepts and this node's does not.

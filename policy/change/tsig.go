@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
-	"github.com/meridian-gtm/meridian/policy/tsigkey"
+	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 )
 
 // PutTSIGKey adds a TSIG key.

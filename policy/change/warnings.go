@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/message"
-	"github.com/meridian-gtm/meridian/policy/tsigkey"
+	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 

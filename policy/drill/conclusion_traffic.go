@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/model/tail"
 )
 
 // lateTraffic says whether clients still came to a report's targets after cached answers had expired. It says that none

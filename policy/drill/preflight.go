@@ -14,8 +14,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/model/schedule"
 	"github.com/meridian-gtm/meridian/policy/safety"
-	"github.com/meridian-gtm/meridian/policy/schedule"
 )
 
 // Names of the preflight checks. The leader runs those that need the cluster or an assessment of the answers.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // maxNamedDatabases limits the warnings about the databases under one drain.

@@ -3,7 +3,7 @@ package geo
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/location"
+	"github.com/meridian-gtm/meridian/policy/model/location"
 )
 
 var (

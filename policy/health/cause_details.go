@@ -1,6 +1,6 @@
 package health
 
-import "github.com/meridian-gtm/meridian/policy/monitor"
+import "github.com/meridian-gtm/meridian/policy/model/monitor"
 
 // The details of monitor.CauseTLS and monitor.CauseCertificate, which let a report say why a handshake failed. They are
 // sent between nodes, so add new ones at the end.

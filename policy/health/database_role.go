@@ -2,7 +2,7 @@ package health
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // agreedRole returns a database server's replication status according to a majority of the voters.

@@ -2,7 +2,7 @@ package health
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // A vantage whose resolvers have failed probes the last known addresses of a hostname. Once their TTL is over, a failure

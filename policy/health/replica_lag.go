@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // judgeLag updates LagKnown and LaggingSince in the verdict on a check, and reports whether either has changed. Both

@@ -3,7 +3,7 @@ package impact
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 func TestDestinations(t *testing.T) {

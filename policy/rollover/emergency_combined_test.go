@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 )
 
 // replaceCombined begins the emergency rollover of a combined key.

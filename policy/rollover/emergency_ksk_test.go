@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 )
 
 // emergency begins an emergency KSK rollover.

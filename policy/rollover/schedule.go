@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 )
 
 // The parent is asked often after a change, and less often as time passes.

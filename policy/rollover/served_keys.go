@@ -7,7 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 )
 
 // ServedKeys is what one nameserver shows of a zone's keys. Each list holds DNSKEY RDATA.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 // Anyone who can reach a web page can send beacons, so no single network decides anything. Networks vote, and only on

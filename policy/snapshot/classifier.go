@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 // TestReachMatchesExplain compares each country's distribution in a Reach with the explanation for that country, with

@@ -8,7 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 // boundedServices returns manyServices with a capacity and a downWhen rule on every region, at a feature level.

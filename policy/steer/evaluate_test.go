@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
-	"github.com/meridian-gtm/meridian/policy/location"
+	"github.com/meridian-gtm/meridian/policy/model/location"
 )
 
 const v4, v6 = policy.IPv4, policy.IPv6

@@ -13,8 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/location"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/location"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 func ptr[T any](v T) *T { return &v }

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 // equalClasses returns classes of equal weight with the order us, ap, eu and the given added costs in kilometres.

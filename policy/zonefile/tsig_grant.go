@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/tsigkey"
+	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 )
 
 // ParseGrant parses a grant of a TSIG key: NAME, *.NAME, name:NAME, subtree:NAME or acme:NAME, followed by optional

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 // AddEvent adds an event to the node's event stream.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // The annotation webhook-check holds a URL, for which the provider makes the monitor that "service create --check" would.

@@ -12,9 +12,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // signsAt reports whether a node's signature of example.test's SOA is valid at the given offset from now.

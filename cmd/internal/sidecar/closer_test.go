@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/webserver"
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 // A recordedServer notes when it is reloaded, in seconds since its start.

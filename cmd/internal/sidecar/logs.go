@@ -16,7 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/logproof"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/marker"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/webserver"
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 

@@ -23,7 +23,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/logfeed"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/logproof"
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 const (

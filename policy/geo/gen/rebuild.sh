@@ -6,7 +6,7 @@
 #   policy/geo/countries.gen.go    country -> continent and population-weighted middle
 #   policy/geo/cities.gen.tsv      city -> country, coordinates and population
 #   policy/geo/subdivisions.gen.tsv  subdivision -> English name, from Unicode CLDR
-#   policy/location/place_table.gen.go  airport and cloud region -> coordinates
+#   policy/model/location/place_table.gen.go  airport and cloud region -> coordinates
 #
 # Usage: policy/geo/gen/rebuild.sh            (needs npm, tar and Go)
 #

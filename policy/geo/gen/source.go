@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// writePlaceTable writes policy/location/place_table.gen.go.
+// writePlaceTable writes policy/model/location/place_table.gen.go.
 func writePlaceTable(file string, airports, regions map[string][2]float64) error {
 	var b bytes.Buffer
 	fmt.Fprint(&b, generatedHeader+"\n")

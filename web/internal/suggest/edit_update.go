@@ -9,7 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // updateServices sets the health check and the TTL of the outline's services.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/tsigkey"
+	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 )
 
 // GrantWarnings warns of the grants of a TSIG key whose names are in no zone. It adds to the warning of change.Apply,

@@ -10,7 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
-	"github.com/meridian-gtm/meridian/policy/location"
+	"github.com/meridian-gtm/meridian/policy/model/location"
 )
 
 const (

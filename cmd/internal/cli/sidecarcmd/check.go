@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar"
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 // service returns the sidecar that may be running with the settings.

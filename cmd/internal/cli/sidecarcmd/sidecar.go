@@ -18,7 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/webserver"
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 // Command returns meridian sidecar.

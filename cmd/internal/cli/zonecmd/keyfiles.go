@@ -20,7 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/keyfile"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 

@@ -73,7 +73,7 @@ func readKinds(repo fs.FS) (list []entry, err error) {
 
 // readEvents returns the events that the comments on notification.NoticeEvents and notification.Event list.
 func readEvents(repo fs.FS) ([]entry, error) {
-	p, err := parsePackage(repo, "policy/notification")
+	p, err := parsePackage(repo, "policy/model/notification")
 	if err != nil {
 		return nil, err
 	}

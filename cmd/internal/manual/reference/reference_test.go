@@ -18,7 +18,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 var repo = os.DirFS("../../../..")
@@ -154,7 +154,7 @@ func TestEventsAreListed(t *testing.T) {
 	for channel, sent := range map[string][]string{"notification": notification.NoticeEvents, "stream": streamedEvents(t)} {
 		want := slices.Compact(slices.Sorted(slices.Values(sent)))
 		if got := slices.Sorted(maps.Keys(listed[channel])); !slices.Equal(got, want) {
-			t.Errorf("the comment in policy/notification lists the %s events %v, but the code sends %v", channel, got, want)
+			t.Errorf("the comment in policy/model/notification lists the %s events %v, but the code sends %v", channel, got, want)
 		}
 	}
 }

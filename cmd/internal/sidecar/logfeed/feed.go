@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/logproof"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/shipper"
-	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/model/tail"
 )
 
 // MaxSource is the most bytes in the name of a source.

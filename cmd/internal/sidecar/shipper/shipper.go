@@ -13,7 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/accesslog"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/model/tail"
 )
 
 const (

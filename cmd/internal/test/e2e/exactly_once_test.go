@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
-	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
 
 // rawRequest calls node i's API with extra headers, and returns the response and its body, whatever the status.

@@ -61,9 +61,9 @@ const testTree = "cmd/internal/test/"
 // policyLeaves are the packages below policy. A package that may import policy may import them too, and
 // the table of alarms.
 var policyLeaves = []string{
-	"policy/acmecert", "policy/base/apierr", "policy/auditlog", "policy/base/cowtree", "policy/base/dnszone", "policy/base/feature", "policy/feed",
-	"policy/location", "policy/monitor", "policy/notification", "policy/querystats", "policy/schedule", "policy/secrets",
-	"policy/tail", "policy/base/textfile", "policy/tsigkey", "policy/base/units", "policy/zonesign",
+	"policy/model/acmecert", "policy/base/apierr", "policy/model/auditlog", "policy/base/cowtree", "policy/base/dnszone", "policy/base/feature", "policy/model/feed",
+	"policy/model/location", "policy/model/monitor", "policy/model/notification", "policy/querystats", "policy/model/schedule", "policy/model/secrets",
+	"policy/model/tail", "policy/base/textfile", "policy/model/tsigkey", "policy/base/units", "policy/model/zonesign",
 }
 
 // policyModel is a regular expression for policy, its leaves and their internal helpers.

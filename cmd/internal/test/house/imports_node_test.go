@@ -27,7 +27,7 @@ var nodeImports = importRules{
 	"cmd/internal/node/zones/dnssec":       {"dnsserver/sign", "policy", "policy/change", "policy/rollover", "policy/zonefile", "probes", "cmd/internal/node/local/datadir", "cmd/internal/node/base/dnsquery", "cmd/internal/node/base/find", "cmd/internal/node/cluster/leader", "cmd/internal/node/local/nodeconfig", "cmd/internal/node/base/rpc", "cmd/internal/node/base/timing"},
 	"cmd/internal/node/drains/drills":      {"policy/assess", "policy", "policy/capacity", "policy/change", "policy/drill", "policy/edition", "policy/health", "policy/snapshot", "cmd/internal/node/cluster/leader", "cmd/internal/node/base/timing"},
 	"cmd/internal/node/cluster/edge":       {"policy", "cmd/internal/node/base/find", "cmd/internal/node/base/rpc", "cmd/internal/node/base/timing", "cmd/internal/node/health/vantage"},
-	"cmd/internal/node/base/egress":        {"cmd/internal/host", "policy/base/apierr", "policy/notification"},
+	"cmd/internal/node/base/egress":        {"cmd/internal/host", "policy/base/apierr", "policy/model/notification"},
 	"cmd/internal/node/telemetry/events":   {"policy", "policy/impact", "policy/rollover", "policy/snapshot", "policy/wording", "cmd/internal/node/telemetry/alarms", "cmd/internal/node/base/find"},
 	"cmd/internal/node/base/find":          {"policy"},
 	"cmd/internal/node/serving/freshness":  {"policy", "cmd/internal/node/base/rpc"},

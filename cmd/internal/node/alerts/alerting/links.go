@@ -4,7 +4,7 @@ import (
 	"net/url"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/reports/incidents"
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 // Link returns the link for a page, given the UI's origin, or "" if there is none. A problem without services is no

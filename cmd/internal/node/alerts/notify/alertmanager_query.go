@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/paging"
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 // maxAlertListBytes limits the list of alerts that is read from an Alertmanager.

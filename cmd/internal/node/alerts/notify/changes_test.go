@@ -12,8 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 func TestNoticesNameARecentChange(t *testing.T) {

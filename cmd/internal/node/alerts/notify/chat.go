@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 const linkText = "Open in Meridian"

@@ -5,9 +5,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 	"github.com/meridian-gtm/meridian/policy/rollover"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // addSignings adds conditions for the signed zones that need an operator.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 // newCaller returns a notifier that may call receivers on loopback.

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/egress"
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 // post sends a message over HTTP.

@@ -12,8 +12,8 @@ import (
 	"unicode"
 
 	policymessage "github.com/meridian-gtm/meridian/policy/base/message"
-	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 // Limits on messages, so that a mass failure causes one message and not ten thousand.

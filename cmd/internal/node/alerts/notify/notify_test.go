@@ -23,9 +23,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/monitor"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )

@@ -13,8 +13,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 // fakePagerDuty validates requests by PagerDuty's Events API v2, and tracks the open incidents.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/paging"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 // pageTiming holds the delays of pages, which tests shorten.

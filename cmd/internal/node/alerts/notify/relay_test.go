@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/egress"
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 func TestRelayAddsTheRoutingKey(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 // webhookBody is the JSON body of a webhook notification.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/paging"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 // A worker delivers to one receiver. Only events wait in a queue; pages and alerts are made anew for each attempt.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 const (

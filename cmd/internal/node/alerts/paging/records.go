@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 // A record is a string in the replicated state, from which the next leader learns of a page that the receiver may have.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/wneessen/go-mail/smtp"
 
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 // MailAccepted is the code with which an SMTP server takes responsibility for an email.

@@ -18,8 +18,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/model/tail"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
 // A stage is a leader with the real run d1, which has drained region us and is at one further step. Server a of that region

@@ -12,8 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/model/tail"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
 const (

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
 
 // missedVersions describes the versions of zones that secondaries may have been given before a state, but that this node

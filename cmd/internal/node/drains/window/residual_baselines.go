@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/model/tail"
 )
 
 // A drain's usual rate comes from the logs' counts before it began, and only the node that received those has them. So that

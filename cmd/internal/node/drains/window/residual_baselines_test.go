@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/model/tail"
 )
 
 func TestUsualRateSurvivesARestart(t *testing.T) {

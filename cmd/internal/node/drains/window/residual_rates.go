@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feed"
-	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
+	"github.com/meridian-gtm/meridian/policy/model/tail"
 )
 
 // Limits of a rateStore. A sample takes 32 bytes.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/model/tail"
 )
 
 // WithTraffic marks the drains in a shutdown's report whose traffic has left. The counts that prove it may be only in this

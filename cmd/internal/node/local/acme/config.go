@@ -16,9 +16,9 @@ import (
 
 	"golang.org/x/crypto/acme"
 
-	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/model/acmecert"
 )
 
 // The listeners that can use the certificate.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 func TestFloodIsSummarized(t *testing.T) {

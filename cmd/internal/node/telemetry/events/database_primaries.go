@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 // emitPrimaries emits events for pools whose primary changed, was lost or is contested, and for handovers. They say

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
 // LastChange returns when the node's state or answers last changed, and a channel that is closed when they next do. Every

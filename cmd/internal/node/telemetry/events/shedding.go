@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
 // emitShedding emits events for pools and regions that start or stop shedding, pass a multiple of 10%, cannot shed

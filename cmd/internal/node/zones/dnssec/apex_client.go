@@ -17,7 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/dnsquery"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 	"github.com/meridian-gtm/meridian/probes"
 )
 

@@ -16,9 +16,9 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/dnsquery"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // maxVerifications limits the signatures that one response can make the leader verify.

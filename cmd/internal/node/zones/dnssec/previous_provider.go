@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 )
 
 func TestAgreedClock(t *testing.T) {

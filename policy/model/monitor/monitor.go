@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 // Monitor configures how an endpoint is probed and how the results are judged. Exactly one of the fields from HTTP to

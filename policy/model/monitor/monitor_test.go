@@ -9,7 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 func TestMonitorKinds(t *testing.T) {

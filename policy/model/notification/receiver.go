@@ -12,8 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
-	"github.com/meridian-gtm/meridian/policy/internal/validate"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/validate"
 )
 
 // Receiver is a destination for notifications. Exactly one of the fields from Webhook to Discord is set.

@@ -9,7 +9,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
 
 // editStart begins the JSON of each edit in an audit entry.

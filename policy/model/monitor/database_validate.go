@@ -10,8 +10,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/internal/validate"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/validate"
 )
 
 func (c *DatabaseCheck) validate(at, _ string, p *apierr.Problems) {

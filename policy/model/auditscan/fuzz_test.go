@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
 
 // Scanning agrees with decoding, whatever users have put in the reason, the names and the maps of an object.

@@ -5,7 +5,7 @@ import (
 	"iter"
 
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 // kind holds what all kinds of receivers have in common.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/internal/validate"
+	"github.com/meridian-gtm/meridian/policy/model/validate"
 )
 
 // Validate adds the monitor's problems to p, under the JSON pointer at.

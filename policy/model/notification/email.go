@@ -7,8 +7,8 @@ import (
 	"regexp"
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/internal/validate"
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/validate"
 )
 
 // EmailReceiver sends notifications through an SMTP server.

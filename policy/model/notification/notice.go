@@ -3,7 +3,7 @@ package notification
 import (
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 // The severities of a Notice.

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/internal/validate"
+	"github.com/meridian-gtm/meridian/policy/model/validate"
 )
 
 // TCPCheck probes by opening a TCP connection. With one of Expect, ExpectHex and Matches, it also checks the server's

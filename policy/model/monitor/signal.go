@@ -2,7 +2,7 @@ package monitor
 
 import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/internal/validate"
+	"github.com/meridian-gtm/meridian/policy/model/validate"
 )
 
 // The values of SignalCheck.WhenStale: the verdict when a signal is stale or was never set.

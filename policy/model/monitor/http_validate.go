@@ -9,7 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/message"
-	"github.com/meridian-gtm/meridian/policy/internal/validate"
+	"github.com/meridian-gtm/meridian/policy/model/validate"
 )
 
 func (c *HTTPCheck) validate(at, key string, p *apierr.Problems) {
