@@ -340,7 +340,7 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 	}
 }
 
-// validateRecords checks the types and numbers of an endpoint's records. Their data is parsed by policy/zonefile when a
+// validateRecords checks the types and numbers of an endpoint's records. Their data is parsed by policy/zones/zonefile when a
 // document is read.
 func (e *Endpoint) validateRecords(at string, p *apierr.Problems) {
 	if e.IsCNAME() && len(e.Records) > 0 {

@@ -12,8 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
-	"github.com/meridian-gtm/meridian/policy/rollover"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zones/rollover"
+	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 )
 
 // keyTypes lists the record types at the apex that signing replaces.

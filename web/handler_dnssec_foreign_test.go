@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/zones/dnskey"
 )
 
 func TestForeignKeysAreParsed(t *testing.T) {

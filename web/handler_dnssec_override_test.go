@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
-	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/zones/rollover"
 )
 
 // signZoneBehindUnsignedServer signs the sample zone, and simulates the leader finding it delegated to another provider.

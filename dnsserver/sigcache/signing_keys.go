@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
+	"github.com/meridian-gtm/meridian/policy/zones/dnskey"
 )
 
 // Keys holds the keys that sign a zone. They are unsealed on first use, so that many zones do not delay startup.

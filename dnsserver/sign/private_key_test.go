@@ -6,7 +6,7 @@ import (
 	"encoding/hex"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/zones/dnskey"
 )
 
 // Nodes must agree on every signature, whichever release they run. The vector is from RFC 6979 appendix A.2.5.

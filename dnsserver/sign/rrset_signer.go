@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
+	"github.com/meridian-gtm/meridian/policy/zones/dnskey"
 )
 
 // Offsets in the RDATA of an RRSIG record (RFC 4034 section 3.1).

@@ -9,7 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/zones/dnskey"
 )
 
 // FuzzReader gives each input a valid checksum, so that it reaches the header and the decompression.

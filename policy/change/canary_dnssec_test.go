@@ -9,8 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/dnskey"
-	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/zones/dnskey"
+	"github.com/meridian-gtm/meridian/policy/zones/rollover"
 )
 
 // canaryOf creates a draft of b, and returns the change that starts its canary on ns1.

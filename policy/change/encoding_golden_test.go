@@ -26,7 +26,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/model/secrets"
 	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
-	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/zones/rollover"
 )
 
 var update = flag.Bool("update", false, "rewrite testdata/*.golden: only before a release, or beside a raised version")

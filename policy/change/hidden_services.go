@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 )
 
 // checkRecordOverrides rejects records that change the answers of a service outside the caller's scopes, and otherwise

@@ -6,7 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 )
 
 func TestStoredRecordsNeedNotPassNewerChecks(t *testing.T) {

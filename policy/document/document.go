@@ -8,7 +8,7 @@
 //
 // The package must not know the cluster's state or what a configuration means. policy.Config.Validate checks that, and
 // [Locate] then finds the lines of its problems. Only the data of endpoints' records is parsed here already, with
-// policy/zonefile.
+// policy/zones/zonefile.
 package document
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/model/notification"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 )
 
 // Limits on a document.

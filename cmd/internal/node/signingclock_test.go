@@ -13,8 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
-	"github.com/meridian-gtm/meridian/policy/rollover"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zones/rollover"
+	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 )
 
 // signsAt reports whether a node's signature of example.test's SOA is valid at the given offset from now.

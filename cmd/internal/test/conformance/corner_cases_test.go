@@ -11,7 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 )
 
 // cornerZone returns testdata/corners.zone plus generated records: every type, the longest names, and RRsets of many
@@ -30,7 +30,7 @@ func cornerZone(t *testing.T) harness.ZoneText {
 	b.WriteString(read("testdata/corners.zone"))
 
 	// Every type, as BIND, NSD and Knot DNS all load it.
-	for i, line := range strings.Split(harness.ReadRepoFile(t, "policy/zonefile/testdata/accept.txt"), "\n") {
+	for i, line := range strings.Split(harness.ReadRepoFile(t, "policy/zones/zonefile/testdata/accept.txt"), "\n") {
 		if rest, ok := strings.CutPrefix(line, "w "); ok && !strings.Contains(rest, "$") {
 			fmt.Fprintf(&b, "w%d %s\n", i, rest)
 		}

@@ -3,13 +3,13 @@ package house
 // commandImports has the rules for the packages in cmd, except for the node.
 var commandImports = importRules{
 	"cmd/meridian":                     {"cmd/internal/host", "cmd/internal/host/atomicfile", "raftstore", "policy", "policy/base/feature", "cmd/internal/host/localadmin", "cmd/internal/node", "cmd/internal/cli", "cmd/internal/host/logqueue", "cmd/internal/host/memlimit", "cmd/internal/manual", "docs", "cmd/internal/host/resolver", "cmd/internal/setup"},
-	"cmd/internal/externaldns":         {"web/api", "policy", "policy/zonefile"},
+	"cmd/internal/externaldns":         {"web/api", "policy", "policy/zones/zonefile"},
 	"cmd/internal/sidecar/accesslog":   {},
-	"cmd/internal/cli/dnscheck":        {"policy", "policy/dnskey", "policy/zonefile", "cmd/internal/host/dnsclient"},
-	"cmd/internal/migrate":             {"policy", "policy/document", "policy/zonefile", "policy/geo"},
-	"cmd/terraform-provider-meridian":  {"cmd/internal/tfconfig", "web/api", "policy", "policy/impact", "policy/zonefile"},
-	"cmd/internal/tfconfig":            {"web/api", "policy", "policy/document", "policy/zonefile"},
-	"cmd/internal/migrate/zonecompare": {"policy", "policy/geo", "policy/zonefile"},
+	"cmd/internal/cli/dnscheck":        {"policy", "policy/zones/dnskey", "policy/zones/zonefile", "cmd/internal/host/dnsclient"},
+	"cmd/internal/migrate":             {"policy", "policy/document", "policy/zones/zonefile", "policy/geo"},
+	"cmd/terraform-provider-meridian":  {"cmd/internal/tfconfig", "web/api", "policy", "policy/impact", "policy/zones/zonefile"},
+	"cmd/internal/tfconfig":            {"web/api", "policy", "policy/document", "policy/zones/zonefile"},
+	"cmd/internal/migrate/zonecompare": {"policy", "policy/geo", "policy/zones/zonefile"},
 	"cmd/internal/host/atomicfile":     {},
 	"cmd/internal/host/dnsaddr":        {"policy"},
 	"cmd/internal/host/dnsclient":      {},
@@ -32,7 +32,7 @@ var commandImports = importRules{
 		"cmd/internal/cli/feedcmd", "cmd/internal/cli/sidecarcmd",
 		"cmd/internal/cli/zonecmd", "cmd/internal/externaldns",
 		"cmd/internal/host/typed", "cmd/internal/migrate", "cmd/internal/tfconfig", "policy", "policy/capacity",
-		"policy/document", "policy/geo", "policy/health", "policy/zonefile", "web/api",
+		"policy/document", "policy/geo", "policy/health", "policy/zones/zonefile", "web/api",
 	},
 	"cmd/internal/cli/accesscmd": {
 		"cmd/internal/cli/cmdutil", "policy", "policy/document", "web/api",
@@ -74,6 +74,6 @@ var commandImports = importRules{
 	"cmd/internal/cli/zonecmd": {
 		"cmd/internal/cli/cmdutil", "cmd/internal/cli/dnscheck", "cmd/internal/host/dnsaddr",
 		"cmd/internal/host/dnsclient", "cmd/internal/host/typed", "cmd/internal/migrate",
-		"cmd/internal/migrate/zonecompare", "policy", "policy/backup", "policy/keyfile", "policy/zonefile", "web/api",
+		"cmd/internal/migrate/zonecompare", "policy", "policy/backup", "policy/zones/keyfile", "policy/zones/zonefile", "web/api",
 	},
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/model/location"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 )
 
 // fixture is a collector over services s0, s1, ... Each has a pool p0, p1, ... with endpoint a in us and b in eu.

@@ -3,7 +3,7 @@ package dnssec
 import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/alarm"
-	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/zones/rollover"
 )
 
 // maxAlarms is how many problems of signed zones are listed. One fault at a registrar can affect thousands.

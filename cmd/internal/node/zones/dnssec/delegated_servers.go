@@ -17,8 +17,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
-	"github.com/meridian-gtm/meridian/policy/rollover"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zones/rollover"
+	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 )
 
 // maxVerifications limits the signatures that one response can make the leader verify.

@@ -1,3 +1,3 @@
 // Package dnssec drives key rollovers on the leader, and keeps each node's signing clock. It collects the facts on
-// which policy/rollover decides, and does not sign answers. Start with [Service.RunRollovers].
+// which policy/zones/rollover decides, and does not sign answers. Start with [Service.RunRollovers].
 package dnssec

@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/zones/rollover"
 )
 
 // signingMetrics is the Prometheus collector for the DNSSEC state of signed zones. Unsigned zones have no series.

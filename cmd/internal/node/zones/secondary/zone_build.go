@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 )
 
 // Offsets in RRSIG data (RFC 4034 section 3.1).

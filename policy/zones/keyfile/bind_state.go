@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/zones/dnskey"
 )
 
 // WriteCombinedState returns the .state file of a combined key that has been in use since active. Without it, BIND's

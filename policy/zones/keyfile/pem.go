@@ -10,7 +10,7 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy/base/textfile"
-	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/zones/dnskey"
 )
 
 const pemType = "PRIVATE KEY"

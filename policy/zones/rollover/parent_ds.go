@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
+	"github.com/meridian-gtm/meridian/policy/zones/dnskey"
 )
 
 // The layout of DS and DNSKEY records (RFC 4034 sections 2.1 and 5.1).

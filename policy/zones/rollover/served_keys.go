@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
+	"github.com/meridian-gtm/meridian/policy/zones/dnskey"
 )
 
 // ServedKeys is what one nameserver shows of a zone's keys. Each list holds DNSKEY RDATA.
