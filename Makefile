@@ -79,7 +79,7 @@ bin/tools/external-dns: bin/tools/external-dns-0.21
 	ln -f $< $@
 
 geo: ## rebuild the embedded country data (needs npm)
-	policy/geo/gen/rebuild.sh
+	policy/answers/geo/gen/rebuild.sh
 
 clean: ## remove bin, and the UI's dependencies and unpacked build
 	rm -rf bin web/ui/node_modules web/ui/dist
@@ -317,7 +317,7 @@ packages-test: bin/tools/nfpm bin/tools/helm ## install, upgrade and remove the 
 ##@ Measure
 
 bench: build ## the cost of an answer, compared with gdnsd, Knot DNS, NSD and PowerDNS where they are installed; draws docs/performance.svg
-	$(GO) test -run '^$$' -bench . -benchmem ./policy/snapshot ./policy/geo ./dnsserver/...
+	$(GO) test -run '^$$' -bench . -benchmem ./policy/answers/snapshot ./policy/answers/geo ./dnsserver/...
 	MERIDIAN_BENCH=1 MERIDIAN_BENCH_SVG=$(CURDIR)/docs/performance.svg $(GO) test -count 1 -v -run TestBench -timeout 90m -p 1 ./cmd/internal/test/bench ./cmd/internal/node
 	MERIDIAN_BENCH=1 MERIDIAN_BENCH_CORES=2 MERIDIAN_BENCH_PEERS=gdnsd $(GO) test -count 1 -v -run TestBenchServers -timeout 30m ./cmd/internal/test/bench
 

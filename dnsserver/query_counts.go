@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 )
 
 // stripes is the number of counters that one count is spread over, so that workers rarely write to the same one. It is

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 )
 
 // identifyClient sets the client that steering decisions are made for: the query's ECS subnet, or else the resolver.

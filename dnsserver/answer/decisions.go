@@ -1,6 +1,6 @@
 package answer
 
-import "github.com/meridian-gtm/meridian/policy/snapshot"
+import "github.com/meridian-gtm/meridian/policy/answers/snapshot"
 
 // Pick is a service's steering decision for one query: the answer set that it chose.
 type Pick struct {

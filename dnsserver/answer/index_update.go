@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // update returns the index for a later snapshot. It visits only the names that changed, but rebuilds the index if zones

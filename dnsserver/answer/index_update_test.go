@@ -3,8 +3,8 @@ package answer
 import (
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // withRRset returns the view that results from setting one RRset, or deleting it if it has no data.

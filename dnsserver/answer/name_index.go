@@ -9,9 +9,9 @@ import (
 	"unsafe"
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/prefetch"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // nameIndex maps every name in all zones to its nameEntry. A hash table maps each name to an ID, which stays the same

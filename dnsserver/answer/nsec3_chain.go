@@ -13,8 +13,8 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // maxSyncHashNames is the most names that are hashed while a view is being built. A larger zone is hashed in the

@@ -1,8 +1,8 @@
 package answer
 
 import (
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // PreparedView holds a snapshot's name index and NSEC3 chains, built in advance. They are the slow parts of a view with a

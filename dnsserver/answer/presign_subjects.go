@@ -4,8 +4,8 @@ import (
 	"iter"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // PresignSubjects yields the RRsets that are worth signing before they are queried, the most urgent first: the answers and

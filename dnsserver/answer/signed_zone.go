@@ -2,9 +2,9 @@ package answer
 
 import (
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // zoneSecurity holds the DNSSEC state of a signed zone: its keys, its kind of denial and any NSEC3 chain.

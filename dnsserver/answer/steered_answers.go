@@ -2,8 +2,8 @@ package answer
 
 import (
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // decide returns the answer set that the service at p chooses for a type: records of the type, or the CNAME of a

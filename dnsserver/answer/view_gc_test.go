@@ -9,7 +9,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 )
 
 // Views share unchanged data, but no view keeps an earlier snapshot in memory, whether or not it was queried.

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"weak"
 
-	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
+	"github.com/meridian-gtm/meridian/policy/answers/steer"
 )
 
 // A desertionCache remembers which services have deserted which pools, until their answers change. Every view asks again and

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/answers/grade"
+	"github.com/meridian-gtm/meridian/policy/answers/steer"
 	"github.com/meridian-gtm/meridian/policy/health"
-	"github.com/meridian-gtm/meridian/policy/internal/grade"
-	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // Endpoint returns the condition of member i of a pool, whatever the controls on it: Working, Standby, Unmonitored,

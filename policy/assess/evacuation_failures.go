@@ -1,8 +1,8 @@
 package assess
 
 import (
-	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
+	"github.com/meridian-gtm/meridian/policy/answers/steer"
 )
 
 // ownFailures returns a finding for each drained endpoint that is down or unreliable.

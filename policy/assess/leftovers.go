@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
+	"github.com/meridian-gtm/meridian/policy/answers/steer"
 )
 
 // A Leftover is a drained endpoint that a service still answers with.

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
+	"github.com/meridian-gtm/meridian/policy/answers/steer"
 )
 
 // A Service says what the clients of a service get.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/internal/whatif"
+	"github.com/meridian-gtm/meridian/policy/answers/whatif"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 

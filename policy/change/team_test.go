@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/health"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // A team is a cluster with servers that can be switched off. Server n has the addresses 192.0.2.n and 2001:db8::n.

@@ -2,7 +2,7 @@ package drill
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/capacity"
+	"github.com/meridian-gtm/meridian/policy/answers/capacity"
 )
 
 // forecastRows returns a report's rows that set each predicted load beside the observed one.

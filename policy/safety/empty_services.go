@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/answers/steer"
 )
 
 // EmptyService is a service whose pools have no endpoint for some of its clients. Only pools with an owner can be

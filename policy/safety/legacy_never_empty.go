@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/answers/steer"
 	"github.com/meridian-gtm/meridian/policy/base/message"
-	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // legacyEmptiedServices is emptiedServices below feature.SteeredRules. It counts endpoints.

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/internal/whatif"
+	"github.com/meridian-gtm/meridian/policy/answers/whatif"
 )
 
 // A clientGroup is the clients of one side and fenced branch of a service that ask for one kind of answer.

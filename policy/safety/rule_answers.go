@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/answers/steer"
+	"github.com/meridian-gtm/meridian/policy/answers/whatif"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
-	"github.com/meridian-gtm/meridian/policy/internal/whatif"
-	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // deadAnswerBreaches describes the clients that the change sends to endpoints that do not work, if a rule asks for healthy

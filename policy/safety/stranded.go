@@ -2,8 +2,8 @@ package safety
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/answers/whatif"
 	"github.com/meridian-gtm/meridian/policy/base/message"
-	"github.com/meridian-gtm/meridian/policy/internal/whatif"
 )
 
 // StrandedService returns a service whose clients would leave working endpoints for ones that do not work, if a control

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 )
 
 // A gauge holds the capacity and the load of a pool or region.

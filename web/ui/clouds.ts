@@ -10,7 +10,7 @@ export function clouds(): Plugin {
     resolveId: (source) => (source === id ? '\0' + id : undefined),
     load(source) {
       if (source !== '\0' + id) return
-      const lines = readFileSync(new URL('../../policy/geo/gen/clouds.tsv', import.meta.url), 'utf8')
+      const lines = readFileSync(new URL('../../policy/answers/geo/gen/clouds.tsv', import.meta.url), 'utf8')
         .split('\n')
         .filter((line) => line && !line.startsWith('#'))
       const places = lines

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // findServer returns the outline's address as an endpoint, and the pools to edit that have it.

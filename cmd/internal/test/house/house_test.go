@@ -91,7 +91,7 @@ var bannedImports = []struct {
 	{`^(` + policyModel + `)$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand|github.com/miekg/dns|github.com/hashicorp/.*|github.com/gin-gonic/.*)$`, "the data model does no I/O"},
 	{`^policy/(health|steer|capacity|safety|drill|edition|backup|change|snapshot|assess)$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand)$`, "rules are pure: every node must come to the same result"},
 	{`^policy/(health|steer|safety|geo|change|snapshot|document)$`, `^github.com/miekg/dns$`, "zonefile is the only package of policy that knows miekg/dns"},
-	{`^policy/geo$`, `^(os|net)$`, "geo takes bytes and opens no files"},
+	{`^policy/answers/geo$`, `^(os|net)$`, "geo takes bytes and opens no files"},
 	{`^(policy.*|dnsserver.*|probes|web.*|cmd/.*)$`, `^github.com/hashicorp/raft.*$`, "raftstore is the only package with hashicorp/raft"},
 	{`^(policy.*|dnsserver.*|probes|raftstore.*|cmd/.*)$`, `^github.com/gin-gonic/.*$`, "web is the only package with gin"},
 }

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/answers/capacity"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/capacity"
 )
 
 func TestUnknownLoadsWarnOnlyIfACapacityIsSet(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"time"
 	"unique"
 
-	"github.com/meridian-gtm/meridian/policy/capacity"
+	"github.com/meridian-gtm/meridian/policy/answers/capacity"
 )
 
 // A census holds one node's counts and peak loads.

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/capacity"
+	"github.com/meridian-gtm/meridian/policy/answers/capacity"
 )
 
 // drillLoads holds the highest loads that were reported during each drill's evacuation, until the drill has its report.

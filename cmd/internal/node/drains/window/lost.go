@@ -2,7 +2,7 @@ package window
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 )
 
 // assumeAllServed assumes that the previous process served every endpoint of every service in s until now, with the

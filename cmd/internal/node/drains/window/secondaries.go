@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/answers/edition"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/edition"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // A transferWindow is the secondaries' part of the window of one endpoint.

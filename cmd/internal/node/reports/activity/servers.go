@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/drains/window"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 )
 
 // maxWaiting is how many snapshots wait to be compared. Each may hold much memory.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/cowtree"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // LargeZone is the number of records from which indexing a zone would noticeably delay a verdict.

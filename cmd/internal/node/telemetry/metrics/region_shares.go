@@ -4,8 +4,8 @@ import (
 	"math"
 	"sync"
 
-	"github.com/meridian-gtm/meridian/policy/capacity"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/answers/capacity"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 )
 
 // shareCache holds the regions' shares of the exported services, until the snapshot or the demand changes.

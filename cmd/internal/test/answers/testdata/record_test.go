@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/answers/geo"
 )
 
 // TestRecord writes a line with the answers of each scenario to the file $RECORDING. The line of an invalid one is empty.
