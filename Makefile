@@ -206,7 +206,7 @@ test-complete: ## check that the results that .ci/run has left in bin/ci account
 	$(TESTRUN) check bin/ci/*.jsonl
 
 test-replay: ## only the logs of earlier releases, which this build must apply as they did
-	$(GO) test $(LAZY_GC) -vet off -count 1 -v -run '^TestReplayReleasedLogs$$' ./policy/change
+	$(GO) test $(LAZY_GC) -vet off -count 1 -v -run '^TestReplayReleasedLogs$$' ./policy/writes/change
 
 peers: ## name the programs that some tests need and that are not installed
 	@missing=; for p in $(PEERS); do PATH=$$PATH:/usr/sbin command -v $$p >/dev/null 2>&1 || missing="$$missing $$p"; done; \
@@ -225,7 +225,7 @@ fuzz: ## every fuzz target whose name matches FUZZ, for FUZZTIME each, as in FUZ
 sim: ## 1,000 random schedules of faults over five simulated machines, and 1,000 against what clients get
 	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -count 1 -run TestSimulation -timeout 120m ./cmd/internal/node
 	MERIDIAN_SIM=1 $(GO) test -count 1 -run TestConfirmSurvivesPacketLoss ./probes
-	MERIDIAN_SIM=1 $(GO) test -count 1 -v -run TestSimulation ./policy/shed
+	MERIDIAN_SIM=1 $(GO) test -count 1 -v -run TestSimulation ./policy/writes/shed
 	RAPID_SEED=0 RAPID_CHECKS=500 $(GO) test -count 1 -timeout 60m ./policy/...
 
 sim-clients: ## only the 1,000 schedules against what clients get, and 20 of partial failures

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/model/secrets"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // A raft snapshot's metadata, including the voters, is recovered from its copy or from the log. Failing that, the node

@@ -12,8 +12,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // objectRoutes handles the list, GET, PUT and DELETE routes of one kind of configuration object.

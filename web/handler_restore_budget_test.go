@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/backup"
+	"github.com/meridian-gtm/meridian/policy/writes/backup"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/answers/edition"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
+	"github.com/meridian-gtm/meridian/policy/writes/impact"
 	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )

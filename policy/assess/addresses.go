@@ -6,8 +6,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
-	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/policy/writes/impact"
 )
 
 // An AddressFinding is a finding about some addresses of an endpoint that is up.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
-	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/policy/writes/impact"
 )
 
 // An Assessment judges one snapshot. It does only the work that its caller asks for, and is safe for concurrent use.

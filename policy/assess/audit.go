@@ -7,9 +7,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 	"github.com/meridian-gtm/meridian/policy/model/auditscan"
+	"github.com/meridian-gtm/meridian/policy/writes/impact"
 )
 
 // A revision is an audit entry whose edits are decoded on demand.

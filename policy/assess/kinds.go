@@ -6,7 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 	"github.com/meridian-gtm/meridian/policy/querystats"
-	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/writes/safety"
 )
 
 // The codes of findings. Each has a row in kinds. `make docs` copies what follows "means that" into the manual.

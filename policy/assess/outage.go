@@ -12,8 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/answers/steer"
 	"github.com/meridian-gtm/meridian/policy/answers/whatif"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/impact"
-	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/writes/impact"
+	"github.com/meridian-gtm/meridian/policy/writes/safety"
 )
 
 // An Outage is the finding that some or all clients of a service get none of its usual, working endpoints. It is a

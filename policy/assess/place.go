@@ -8,7 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/steer"
-	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/writes/safety"
 )
 
 // A Place is an endpoint, pool or region as its probes find it, whether or not it has clients.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 	"github.com/meridian-gtm/meridian/policy/model/auditscan"
+	"github.com/meridian-gtm/meridian/policy/writes/impact"
 )
 
 // suspectWindow is how long after a change trouble may begin and still be attributed to it.

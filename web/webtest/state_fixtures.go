@@ -5,7 +5,7 @@ import (
 	"net/netip"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // Zone is a zone file for example.com.

@@ -53,7 +53,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/zones/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/zones/transfers"
 	"github.com/meridian-gtm/meridian/dnsserver"
-	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 

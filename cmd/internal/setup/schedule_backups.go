@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
-	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/base/textfile"
+	"github.com/meridian-gtm/meridian/policy/writes/backup"
 )
 
 // ScheduleBackupsCommand returns the command that gives an existing node the backups that a new one gets.

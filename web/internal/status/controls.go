@@ -9,8 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/assess"
-	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/policy/writes/safety"
 )
 
 // outageCache holds the outages of the latest snapshot, because a list of controls asks for them once for each.

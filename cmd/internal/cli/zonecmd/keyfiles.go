@@ -17,9 +17,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
-	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
+	"github.com/meridian-gtm/meridian/policy/writes/backup"
 	"github.com/meridian-gtm/meridian/policy/zones/keyfile"
 	"github.com/meridian-gtm/meridian/web/api"
 )

@@ -111,7 +111,7 @@ func listedEvents(channel string, doc *ast.CommentGroup) (list []event) {
 
 var (
 	// checkPackages run preflight checks, and name each in a constant that matches checkConstant.
-	checkPackages = []string{"policy/drill", "cmd/internal/node/drains/drills", "cmd/internal/node/cluster/leader"}
+	checkPackages = []string{"policy/writes/drill", "cmd/internal/node/drains/drills", "cmd/internal/node/cluster/leader"}
 	checkConstant = regexp.MustCompile(`^[cC]heck[A-Z]`)
 
 	// reportChecks appear only in reports, and not before a drill.

@@ -20,7 +20,7 @@ import (
 // panicking lists, by file, the functions that buildWithPanics breaks. Only the change of one test reaches each.
 var panicking = map[string]string{
 	"policy/answers/snapshot/zone_wildcards.go": "func (z *Zone) addWildcardCopies() {",
-	"policy/change/safety_switch.go":            "func (b PutSwitch) apply(tx *txn) error {",
+	"policy/writes/change/safety_switch.go":     "func (b PutSwitch) apply(tx *txn) error {",
 }
 
 // buildWithPanics builds the program with a panic at the start of each function in panicking, and returns its path.

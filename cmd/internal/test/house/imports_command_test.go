@@ -7,7 +7,7 @@ var commandImports = importRules{
 	"cmd/internal/sidecar/accesslog":   {},
 	"cmd/internal/cli/dnscheck":        {"policy", "policy/zones/dnskey", "policy/zones/zonefile", "cmd/internal/host/dnsclient"},
 	"cmd/internal/migrate":             {"policy", "policy/document", "policy/zones/zonefile", "policy/answers/geo"},
-	"cmd/terraform-provider-meridian":  {"cmd/internal/tfconfig", "web/api", "policy", "policy/impact", "policy/zones/zonefile"},
+	"cmd/terraform-provider-meridian":  {"cmd/internal/tfconfig", "web/api", "policy", "policy/writes/impact", "policy/zones/zonefile"},
 	"cmd/internal/tfconfig":            {"web/api", "policy", "policy/document", "policy/zones/zonefile"},
 	"cmd/internal/migrate/zonecompare": {"policy", "policy/answers/geo", "policy/zones/zonefile"},
 	"cmd/internal/host/atomicfile":     {},
@@ -18,7 +18,7 @@ var commandImports = importRules{
 	"cmd/internal/host/localadmin":     {},
 	"cmd/internal/host":                {"cmd/internal/host/atomicfile"},
 	"cmd/internal/host/logqueue":       {},
-	"cmd/internal/setup":               {"cmd/internal/host/localaddr", "cmd/internal/host/localadmin", "cmd/internal/host/memlimit", "cmd/internal/node/local/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/internal/cli", "cmd/internal/node", "cmd/internal/host/atomicfile"},
+	"cmd/internal/setup":               {"cmd/internal/host/localaddr", "cmd/internal/host/localadmin", "cmd/internal/host/memlimit", "cmd/internal/node/local/acme", "policy", "policy/writes/backup", "policy/health", "web/api", "cmd/internal/cli", "cmd/internal/node", "cmd/internal/host/atomicfile"},
 	"cmd/internal/sidecar/shipper":     {"policy", "cmd/internal/sidecar/accesslog"},
 	"cmd/internal/host/localaddr":      {"policy"},
 	"cmd/internal/sidecar/webserver":   {"cmd/internal/host/atomicfile", "policy/wording"},
@@ -44,10 +44,10 @@ var commandImports = importRules{
 	},
 	"cmd/internal/cli/clustercmd": {
 		"cmd/internal/host/localadmin",
-		"cmd/internal/cli/cmdutil", "cmd/internal/host/atomicfile", "policy", "policy/backup", "web/api",
+		"cmd/internal/cli/cmdutil", "cmd/internal/host/atomicfile", "policy", "policy/writes/backup", "web/api",
 	},
 	"cmd/internal/cli/drillcmd": {
-		"cmd/internal/cli/cmdutil", "policy", "policy/drill", "web/api",
+		"cmd/internal/cli/cmdutil", "policy", "policy/writes/drill", "web/api",
 	},
 	"cmd/internal/cli/feedcmd": {
 		"cmd/internal/cli/cmdutil", "cmd/internal/sidecar/logfeed", "policy", "web/api",
@@ -74,6 +74,6 @@ var commandImports = importRules{
 	"cmd/internal/cli/zonecmd": {
 		"cmd/internal/cli/cmdutil", "cmd/internal/cli/dnscheck", "cmd/internal/host/dnsaddr",
 		"cmd/internal/host/dnsclient", "cmd/internal/host/typed", "cmd/internal/migrate",
-		"cmd/internal/migrate/zonecompare", "policy", "policy/backup", "policy/zones/keyfile", "policy/zones/zonefile", "web/api",
+		"cmd/internal/migrate/zonecompare", "policy", "policy/writes/backup", "policy/zones/keyfile", "policy/zones/zonefile", "web/api",
 	},
 }

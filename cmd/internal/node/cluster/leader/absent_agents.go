@@ -6,8 +6,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // absentAfter is how long an agent must be silent before verdicts stop waiting for its vote.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // advanceCanaries ends canaries whose abort condition holds or whose time is up, and publishes the drafts that passed.

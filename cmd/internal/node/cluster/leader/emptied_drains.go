@@ -6,7 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // showClosedWindow is how long an emptied drain outlasts its TTL window, so that whoever waits for it sees it close.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
-	"github.com/meridian-gtm/meridian/policy/shed"
+	"github.com/meridian-gtm/meridian/policy/writes/shed"
 )
 
 // RunShedding adjusts what overloaded pools and regions shed until ctx is done. It runs apart from [Duties], because a

@@ -7,8 +7,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // Evict is like RemoveMember, but the member may still run. following has the IDs of the nodes that have just been seen

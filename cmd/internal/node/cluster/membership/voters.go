@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 

@@ -14,9 +14,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/answers/capacity"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/assess"
-	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/model/notification"
 	"github.com/meridian-gtm/meridian/policy/model/tail"
+	"github.com/meridian-gtm/meridian/policy/writes/drill"
 )
 
 // ClusterEnv is the [Env] of a real cluster.

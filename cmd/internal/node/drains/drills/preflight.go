@@ -11,8 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/answers/capacity"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/writes/drill"
 )
 
 // CheckCluster runs the checks of a plan that the state alone cannot answer: quorum, remaining nameservers, Patroni,

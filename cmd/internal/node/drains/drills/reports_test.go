@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/leader"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // envWithMissingNode is an environment in which one node is unreachable until a given time.

@@ -13,8 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/model/tail"
+	"github.com/meridian-gtm/meridian/policy/writes/drill"
 )
 
 // sharedServer returns a state with one address in three pools, of which a service uses the pool copy.

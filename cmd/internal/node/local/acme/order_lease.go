@@ -10,8 +10,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/model/acmecert"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 const orderTimeout = 10 * time.Minute

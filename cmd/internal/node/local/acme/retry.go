@@ -8,7 +8,7 @@ import (
 	"golang.org/x/crypto/acme"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/egress"
-	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/backup"
+	"github.com/meridian-gtm/meridian/policy/writes/backup"
 )
 
 // A passphrase is what a node would seal its next backup with.

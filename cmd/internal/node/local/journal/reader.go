@@ -6,7 +6,7 @@ import (
 	"os"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // HighestIndex returns the index of the last change that the journal held when it was opened. If it is higher than the index

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/model/secrets"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 var discardLogger = slog.New(slog.NewTextHandler(io.Discard, nil))

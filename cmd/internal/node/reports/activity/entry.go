@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // entryFields returns the fields of an audit line. They include no value of an object, and no explanation of a refusal,

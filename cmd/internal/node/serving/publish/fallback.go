@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/answers/geo"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // History holds a node's earlier states. The journal implements it.

@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/answers/edition"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // Verdicts wait while an entry is applied, so no entry may evaluate every service.

@@ -51,7 +51,7 @@ function eventsOf(r: Report): Stage[] {
   return list
 }
 
-/** Lays out the stages of a report as policy/drill/render_course.go does. There are none if no clients were moved. */
+/** Lays out the stages of a report as policy/writes/drill/render_course.go does. There are none if no clients were moved. */
 export function stagesOf(r: Report): { stages: Stage[]; target?: number } {
   if (!movedClients(r) || leftBefore(r)) return { stages: [] }
 
