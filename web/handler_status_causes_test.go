@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/model/tail"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
 func TestHeadlineCountsEveryKindOfOutage(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/model/notification"
 	"github.com/meridian-gtm/meridian/policy/model/tail"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
-	"github.com/meridian-gtm/meridian/policy/querystats"
+	"github.com/meridian-gtm/meridian/policy/views/querystats"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 

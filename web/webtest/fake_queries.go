@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/querystats"
+	"github.com/meridian-gtm/meridian/policy/views/querystats"
 )
 
 // Sample stores the sampling settings.

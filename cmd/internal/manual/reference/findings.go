@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
 // finding is a kind of finding.
@@ -48,7 +48,7 @@ func readFindings(repo fs.FS) (all []entry, err error) {
 
 // readKinds returns the kinds of finding, each with the comment on its code.
 func readKinds(repo fs.FS) (list []entry, err error) {
-	p, err := parsePackage(repo, "policy/assess")
+	p, err := parsePackage(repo, "policy/views/assess")
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // maxImports limits the files that are read for one Caddyfile, whose imports may form a cycle.

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 var (

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // haproxyClosing is the pattern in the included file that makes the sidecar's line apply.

@@ -17,8 +17,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
 )
 
 // skippedCommit is release 0.7.0, which is too old to run beside this version.

@@ -10,7 +10,7 @@ import (
 var rawJudgement = regexp.MustCompile(`\bsafety\.Outages(After)?\(|\.(Tiers|Unfit)\b|\.Offers\(|\bsnap\.(Diversions|Count)\(|` +
 	`\bsteer\.(BelowMin|Drained|DrainedDown|Withheld)\b|\bhealth\.IsStandby\(`)
 
-// Outside policy, code presents the findings of policy/assess and makes none of its own.
+// Outside policy, code presents the findings of policy/views/assess and makes none of its own.
 func TestHouseAssessesOnce(t *testing.T) {
 	for _, p := range listPackages(t) {
 		if strings.HasPrefix(p.path(), "policy") || strings.HasPrefix(p.path(), testTree) {
@@ -18,7 +18,7 @@ func TestHouseAssessesOnce(t *testing.T) {
 		}
 
 		for file, match := range grepSource(t, p.Dir, rawJudgement) {
-			t.Errorf("%s judges answers by itself (%s): ask policy/assess", file, match)
+			t.Errorf("%s judges answers by itself (%s): ask policy/views/assess", file, match)
 		}
 	}
 }
@@ -27,7 +27,7 @@ func TestHouseAssessesOnce(t *testing.T) {
 var rawGrade = regexp.MustCompile(`\.(Healthy|Unhealthy)\(|\.SetState\(\)|\bhealth\.IsStandby\(|\.Fallback != steer\.NoFallback \|\||` +
 	`\b(m|member)\.(Ramp|Share) < 100|[<>]=? (p|pool)\.Min\b|\bh\.State = ("|policy\.)`)
 
-// Views take the states of endpoints, pools and regions from policy/assess.
+// Views take the states of endpoints, pools and regions from policy/views/assess.
 func TestHouseGradesOnce(t *testing.T) {
 	views := regexp.MustCompile(`^(cmd/|web|policy/(snapshot|capacity)$)`)
 	for _, p := range listPackages(t) {
@@ -36,7 +36,7 @@ func TestHouseGradesOnce(t *testing.T) {
 		}
 
 		for file, match := range grepSource(t, p.Dir, rawGrade) {
-			t.Errorf("%s judges endpoints or pools by itself (%s): ask policy/assess", file, match)
+			t.Errorf("%s judges endpoints or pools by itself (%s): ask policy/views/assess", file, match)
 		}
 	}
 }

@@ -15,7 +15,7 @@ func TestHouseGenericsStayThin(t *testing.T) {
 		pkg, reaches string
 		limit        int64
 	}{
-		{"./policy/wording", "policy.State", 2_000_000},
+		{"./policy/views/wording", "policy.State", 2_000_000},
 		{"./cmd/internal/node/telemetry/dnstap", "snapshot.Snapshot or dnsserver.Server", 3_300_000},
 	} {
 		out, err := harness.GoCommand("list", "-export", "-f", "{{.Export}}", c.pkg).Output()

@@ -62,7 +62,7 @@ const testTree = "cmd/internal/test/"
 // the table of alarms.
 var policyLeaves = []string{
 	"policy/model/acmecert", "policy/base/apierr", "policy/model/auditlog", "policy/base/cowtree", "policy/base/dnszone", "policy/base/feature", "policy/model/feed",
-	"policy/model/location", "policy/model/monitor", "policy/model/notification", "policy/querystats", "policy/model/schedule", "policy/model/secrets",
+	"policy/model/location", "policy/model/monitor", "policy/model/notification", "policy/views/querystats", "policy/model/schedule", "policy/model/secrets",
 	"policy/model/tail", "policy/base/textfile", "policy/model/tsigkey", "policy/base/units", "policy/model/zonesign",
 }
 
@@ -118,7 +118,7 @@ func TestHouseImports(t *testing.T) {
 			continue
 		}
 		if slices.Contains(allowed, "policy") {
-			allowed = slices.Concat(allowed, policyLeaves, []string{"policy/alarm"})
+			allowed = slices.Concat(allowed, policyLeaves, []string{"policy/views/alarm"})
 		}
 
 		for _, i := range p.Imports {

@@ -21,10 +21,10 @@ var commandImports = importRules{
 	"cmd/internal/setup":               {"cmd/internal/host/localaddr", "cmd/internal/host/localadmin", "cmd/internal/host/memlimit", "cmd/internal/node/local/acme", "policy", "policy/writes/backup", "policy/health", "web/api", "cmd/internal/cli", "cmd/internal/node", "cmd/internal/host/atomicfile"},
 	"cmd/internal/sidecar/shipper":     {"policy", "cmd/internal/sidecar/accesslog"},
 	"cmd/internal/host/localaddr":      {"policy"},
-	"cmd/internal/sidecar/webserver":   {"cmd/internal/host/atomicfile", "policy/wording"},
+	"cmd/internal/sidecar/webserver":   {"cmd/internal/host/atomicfile", "policy/views/wording"},
 	"cmd/internal/manual":              {},
 	"cmd/internal/host/memlimit":       {},
-	"cmd/internal/manual/reference":    {"cmd/internal/node", "policy/alarm", "policy/assess"},
+	"cmd/internal/manual/reference":    {"cmd/internal/node", "policy/views/alarm", "policy/views/assess"},
 
 	"cmd/internal/cli": {
 		"cmd/internal/cli/accesscmd", "cmd/internal/cli/cmdutil",
@@ -40,7 +40,7 @@ var commandImports = importRules{
 	"cmd/internal/cli/cmdutil": {
 		"cmd/internal/host",
 		"cmd/internal/host/atomicfile", "cmd/internal/host/localadmin", "policy", "policy/answers/capacity",
-		"policy/document", "policy/wording", "web/api",
+		"policy/document", "policy/views/wording", "web/api",
 	},
 	"cmd/internal/cli/clustercmd": {
 		"cmd/internal/host/localadmin",

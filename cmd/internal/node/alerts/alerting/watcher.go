@@ -21,7 +21,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/stranded"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
-	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
 // compileWait is how long Compile waits for the publisher, whose work it reuses.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
 // addPrimaries adds conditions for pools with no primary or several, and for drained primaries without a successor.

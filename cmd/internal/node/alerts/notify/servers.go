@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/assess"
-	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // maxNamedServers is how many failed servers of a pool or region a notice names. It counts any larger number.

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
 // notCalm is the result of calmSince for a place that still fails some probes.

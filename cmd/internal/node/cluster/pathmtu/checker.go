@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/alarm"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
 )
 
 // Call carries padding, which [Handle] discards. A node that is starting refuses it, which proves just as much.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
 // silentAfter is how long no node may have a current report of a source before it counts as silent. That covers the

@@ -1,5 +1,5 @@
 // Package requests follows what access logs say about the latest requests of each endpoint, and which logs and sidecars
-// are reporting. Each reports to any one voter, so every node collects the voters' summaries, and has policy/assess judge
+// are reporting. Each reports to any one voter, so every node collects the voters' summaries, and has policy/views/assess judge
 // the totals. That needs no leader. Only the names of new sidecars, and their loads, go into the Raft log. Start reading
 // at watcher.go.
 package requests
@@ -20,9 +20,9 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
-	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/model/feed"
 	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 

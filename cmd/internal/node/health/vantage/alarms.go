@@ -3,7 +3,7 @@ package vantage
 import (
 	"github.com/meridian-gtm/meridian/cmd/internal/host/resolver"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/alarm"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
 	"github.com/meridian-gtm/meridian/probes"
 )
 

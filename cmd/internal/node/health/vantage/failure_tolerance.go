@@ -2,8 +2,8 @@ package vantage
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
 )
 
 // FailureTolerance returns how many more voters and vantages the cluster can lose. present reports whether a voter is

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
 )
 
 // stalledAfter is how long a quorum must be out of reach before its verdicts count as frozen. An alarm must last as long

@@ -10,8 +10,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
-	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/answers/geo"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
 )
 
 // geoDatabases combines the location database and the ASN database, which are reloaded separately.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
 // An account is a copy of an incident, with what is needed to describe it. The summary, the timeline and the report are

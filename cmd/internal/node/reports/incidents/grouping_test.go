@@ -3,7 +3,7 @@ package incidents
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
 // Clients leave an unreliable pool as a whole. When they return and overload it again, the first server to fail may be

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"unique"
 
-	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
 // maxSegmentText limits the uncompressed JSON of a segment that is read, in bytes.

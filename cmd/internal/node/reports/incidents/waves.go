@@ -7,7 +7,7 @@ import (
 	"sort"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
 // confirmationWait is how long a new leader has to confirm the removals that nodes made without one.

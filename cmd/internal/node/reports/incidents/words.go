@@ -10,9 +10,9 @@ import (
 	"golang.org/x/text/language/display"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/base/units"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
 // stateText says that services were in a state, as in "www.example.com was down".

@@ -16,10 +16,10 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/zones/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/zones/transfers"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/alarm"
-	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 

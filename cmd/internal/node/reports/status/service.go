@@ -28,7 +28,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/zones/transfers"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 

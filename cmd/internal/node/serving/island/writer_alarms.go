@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/answers/steer"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
 )
 
 // describeWriters describes where this node sends the writers of a pool.

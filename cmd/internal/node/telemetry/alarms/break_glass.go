@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/alarm"
-	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
 // AddBreakGlassOutage raises an alarm if a service is down in the answers of a node that has break-glass drains. The

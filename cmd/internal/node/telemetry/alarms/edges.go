@@ -9,8 +9,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
 )
 
 // Some edges are always down, so the table of alarms lowers most of their problems, and each kind is one alarm that names

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/alarm"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
 )
 
 // MaxZonesListed is how many secondary zones are named at once. One dead primary can affect thousands.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/alarm"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
 )
 
 // StallLimit is how long the prober or the publisher may be held up before that is an alarm.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/alarm"
 	"github.com/meridian-gtm/meridian/policy/answers/edition"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
 )
 
 // maxAlarms is how many zones are named for one kind of problem. One dead server can affect thousands.

@@ -2,7 +2,7 @@
 // to do about it. Alarms are raised only through a [Kind] of this package, from which `make docs` also writes the
 // manual's reference. To add one, declare it in table.go.
 //
-// What is wrong for clients is a finding instead, and is declared in policy/assess.
+// What is wrong for clients is a finding instead, and is declared in policy/views/assess.
 package alarm
 
 import (

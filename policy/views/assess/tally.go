@@ -4,7 +4,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/grade"
 	"github.com/meridian-gtm/meridian/policy/answers/steer"
-	"github.com/meridian-gtm/meridian/policy/querystats"
+	"github.com/meridian-gtm/meridian/policy/views/querystats"
 )
 
 // StateDrained is a state of endpoints, pools and regions. Their others are StateUp, StateDegraded, StateDown and
