@@ -169,7 +169,7 @@ func TestMalformedRedirects(t *testing.T) {
 // fragment.
 func inRepository(address string) bool {
 	name := pageOf(address)
-	text, err := os.ReadFile(path.Join("../../../../docs", name))
+	text, err := os.ReadFile(path.Join("../../../docs", name))
 	if err != nil {
 		return false
 	}

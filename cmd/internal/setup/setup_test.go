@@ -110,7 +110,7 @@ func TestSettingsRoundTrip(t *testing.T) {
 }
 
 func TestPackagedFileIsRecognized(t *testing.T) {
-	text, err := os.ReadFile("../../../../deploy/package/node.yaml")
+	text, err := os.ReadFile("../../../deploy/package/node.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,8 +16,8 @@ import (
 // A format that is reworded without its key would silently lose its legacy wording.
 func TestLegacyFormatsAreInTheSource(t *testing.T) {
 	literals := map[string]bool{}
-	for _, dir := range []string{".", "*", "internal/*"} {
-		names, _ := filepath.Glob(filepath.Join("..", dir, "*.go"))
+	for _, dir := range []string{".", "*", "*/*"} {
+		names, _ := filepath.Glob(filepath.Join("../..", dir, "*.go"))
 		for _, name := range names {
 			if strings.HasSuffix(name, "_test.go") || filepath.Base(name) == "legacy_formats.go" {
 				continue

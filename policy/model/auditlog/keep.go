@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-//go:generate go run ../cowtree/gen
+//go:generate go run ../../base/cowtree/gen
 
 // Limits on the entries that are kept after their eviction from the log.
 const (

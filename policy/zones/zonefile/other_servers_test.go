@@ -204,7 +204,7 @@ func TestSameAsBIND(t *testing.T) {
 // The zones of the Ferret dataset (DNS conformance cases) are all loaded by
 // BIND, NSD and Knot DNS.
 func TestFerretZones(t *testing.T) {
-	const path = "../../../shared/conformance/ferret-sample.jsonl"
+	const path = "../../../../shared/conformance/ferret-sample.jsonl"
 	f, err := os.Open(path)
 	if err != nil {
 		t.Skipf("the Ferret conformance sample is missing: %v", err)

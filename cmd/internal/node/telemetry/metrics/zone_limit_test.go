@@ -55,7 +55,7 @@ func TestTheMostUrgentZonesKeepTheirSeries(t *testing.T) {
 }
 
 func TestZoneAlertsSurviveTheLimit(t *testing.T) {
-	rules, err := os.ReadFile("../../../../deploy/prometheus/alerts.yml")
+	rules, err := os.ReadFile("../../../../../deploy/prometheus/alerts.yml")
 	if err != nil {
 		t.Fatal(err)
 	}
