@@ -10,8 +10,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-git -C "$here/../../../.." archive "$1" | tar -x -C "$work"
-cd "$work/policy/change"
+git -C "$here/../../../../.." archive "$1" | tar -x -C "$work"
+cd "$work/policy/writes/change"
 
 # The hook takes the method's place.
 sed 's/^func (cache \*ValidationCache) Apply(/func (cache *ValidationCache) applyUnrecorded(/' apply.go >apply.new
