@@ -4,14 +4,12 @@ import (
 	"context"
 	"sync"
 	"time"
-
-	"github.com/meridian-gtm/meridian/cmd/internal/node/base/cadence"
 )
 
 // Every calls do once per interval until ctx is done, aligned with the process's other periodic tasks. The first call
 // comes within one interval. It always returns nil.
 func Every(ctx context.Context, interval time.Duration, do func()) error {
-	tick := time.NewTimer(cadence.Next(interval))
+	tick := time.NewTimer(NextTick(interval))
 	defer tick.Stop()
 
 	for {
@@ -20,7 +18,7 @@ func Every(ctx context.Context, interval time.Duration, do func()) error {
 			return nil
 		case <-tick.C:
 		}
-		tick.Reset(cadence.Next(interval))
+		tick.Reset(NextTick(interval))
 		do()
 	}
 }

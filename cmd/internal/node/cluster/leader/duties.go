@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/base/cadence"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
 	"github.com/meridian-gtm/meridian/policy"
@@ -111,7 +110,7 @@ func (d *Duties) Run(ctx context.Context) {
 	defer background.Wait()
 	background.Go(func() { timing.RunSteps(ctx, d.Steps()) })
 
-	end := time.NewTimer(cadence.Next(VerdictSlot))
+	end := time.NewTimer(timing.NextTick(VerdictSlot))
 	defer end.Stop()
 
 	wrote := d.DecideVerdicts(ctx)
@@ -127,7 +126,7 @@ func (d *Duties) Run(ctx context.Context) {
 		case <-fresh: // a verdict change does not wait for the end of its slot
 			wrote = d.DecideVerdicts(ctx)
 		case <-end.C:
-			end.Reset(cadence.Next(VerdictSlot))
+			end.Reset(timing.NextTick(VerdictSlot))
 			if !wrote {
 				d.DecideVerdicts(ctx)
 			}

@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/base/cadence"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
@@ -326,7 +325,7 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 			return nil
 		case <-m.removed:
 			return nil
-		case <-time.After(cadence.Next(CutOffPoll)):
+		case <-time.After(timing.NextTick(CutOffPoll)):
 		}
 
 		store := m.store.Load()

@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/base/cadence"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/trust"
@@ -95,7 +94,7 @@ func (k *Keyring) Run(ctx context.Context) error {
 			k.Log.Error("could not update this node's copy of the cluster's key; retrying", "error", err)
 		}
 
-		if !timing.Sleep(ctx, cadence.Next(trust.Interval)) {
+		if !timing.Sleep(ctx, timing.NextTick(trust.Interval)) {
 			return nil
 		}
 	}

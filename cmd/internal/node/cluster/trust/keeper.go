@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/base/cadence"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/policy"
@@ -136,7 +135,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 			quietSince = time.Now()
 		}
 
-		if !timing.Sleep(ctx, cadence.Next(Interval)) {
+		if !timing.Sleep(ctx, timing.NextTick(Interval)) {
 			break
 		}
 	}

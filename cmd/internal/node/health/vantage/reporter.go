@@ -8,7 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/base/cadence"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
@@ -30,7 +30,7 @@ func reportPeriod(size int) time.Duration {
 // longer ones are never cut short.
 func untilReport(period time.Duration) time.Duration {
 	if period == minReportPeriod {
-		return cadence.Next(period)
+		return timing.NextTick(period)
 	}
 	return period
 }

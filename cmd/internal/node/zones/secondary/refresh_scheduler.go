@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/base/cadence"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/budget"
@@ -82,7 +82,7 @@ func (f *Fetcher) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(cadence.Next(scanInterval)):
+		case <-time.After(timing.NextTick(scanInterval)):
 		}
 
 		for lapsed := range slices.Chunk(f.scan(ctx), entryBytes/stepBytes) {

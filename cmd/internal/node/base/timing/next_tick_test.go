@@ -1,4 +1,4 @@
-package cadence
+package timing
 
 import (
 	"testing"
@@ -17,8 +17,8 @@ func TestNextAlignsTasks(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now() // a whole second
 			<-time.After(c.start)
-			<-time.After(Next(c.interval))
-			if first, then := time.Since(began), Next(c.interval); first != c.first || then != c.interval {
+			<-time.After(NextTick(c.interval))
+			if first, then := time.Since(began), NextTick(c.interval); first != c.first || then != c.interval {
 				t.Errorf("%+v: it runs at %v, and again after %v", c, first, then)
 			}
 		})
