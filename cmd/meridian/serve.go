@@ -16,7 +16,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/memlimit"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/resolver"
 	"github.com/meridian-gtm/meridian/cmd/internal/manual"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
@@ -106,7 +105,7 @@ current binary and configuration file, and takes over once it is serving.`,
 			arrangeClockCheck(log, cfg)
 
 			resolver.Install()
-			memory := memlimit.Available()
+			memory := host.AvailableMemory()
 			heapCtx, stopHeap := context.WithCancel(cmd.Context())
 			defer stopHeap()
 

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 )
 
 // chooseAddress returns the only candidate, or the one that the user picks.
-func chooseAddress(list []localaddr.Address, ask func(prompt string) (string, error)) (netip.Addr, error) {
+func chooseAddress(list []host.Address, ask func(prompt string) (string, error)) (netip.Addr, error) {
 	switch len(list) {
 	case 0:
 		return netip.Addr{}, errors.New("this machine has no address that others could reach; " +

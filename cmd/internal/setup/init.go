@@ -13,7 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
 )
 
@@ -98,7 +98,7 @@ func initCluster(m *machine) error {
 		m.cfg.DataDir, localAPI(m.cfg))
 	m.say("On every node, root is an admin without a token, as in: %s", m.asAdmin("status"))
 
-	if !localaddr.IsPublic(m.settings.Address) && len(m.settings.Allow) == 0 {
+	if !host.IsPublic(m.settings.Address) && len(m.settings.Allow) == 0 {
 		m.say("note: if your servers have private addresses, run this again with --allow NETWORK before other nodes join.")
 	}
 

@@ -13,8 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/memlimit"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
@@ -104,7 +103,7 @@ func runJoin(m *machine) error {
 	} else {
 		err = m.enroll(func(ctx context.Context, e *node.Enrollment) (err error) {
 			m.say("Joining through %s as the node %s at %s.", token.Address, m.cfg.Node, m.cfg.Cluster.Advertise)
-			e.Memory = memlimit.Available()
+			e.Memory = host.AvailableMemory()
 			e.TooSmall = func(figures string) error { return m.confirmSmall(ctx, figures) }
 			nodes, err = e.Join(ctx, token.Address, token.Secret, func(err error) {
 				m.say("Trying for a few more seconds: %v", m.explainRetry(err, token))
@@ -218,7 +217,7 @@ func (m *machine) useToken(token *joinToken) error {
 	case m.origin == edited && len(s.Join) == 0:
 		return fmt.Errorf("%s has been edited, so it is not replaced, and it names no cluster; "+
 			"add join: [%q] under cluster, or move the file away", m.file, token.Address)
-	case m.origin != edited && localaddr.IsPublic(peer) && !localaddr.IsPublic(s.reachedAt()) && !m.cmd.Flags().Changed("address"):
+	case m.origin != edited && host.IsPublic(peer) && !host.IsPublic(s.reachedAt()) && !m.cmd.Flags().Changed("address"):
 		return fmt.Errorf("the cluster is at the public address %s, but this machine has the private address %s; "+
 			"pass --public-address, or --address %[2]s if the other nodes can reach that", peer, s.reachedAt())
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
 )
 
@@ -177,12 +177,12 @@ func (m *machine) completeSettings() error {
 		return nil
 	}
 
-	all, err := localaddr.All()
+	all, err := host.ReachableAddresses()
 	if err != nil {
 		return fmt.Errorf("cannot list this machine's addresses: %v; pass --address", err)
 	}
 
-	s.Address, err = chooseAddress(localaddr.Best(all, s.Public), m.ask)
+	s.Address, err = chooseAddress(host.BestAddress(all, s.Public), m.ask)
 	if s.Public == s.Address {
 		s.Public = netip.Addr{}
 	}
@@ -282,7 +282,7 @@ func (m *machine) saveConfig() error {
 
 	m.say("Wrote %s.", m.file)
 	m.describeHTTPS()
-	if addr := m.settings.reachedAt(); !localaddr.IsPublic(addr) && !addr.IsLoopback() && !m.cfg.Witness {
+	if addr := m.settings.reachedAt(); !host.IsPublic(addr) && !addr.IsLoopback() && !m.cfg.Witness {
 		m.say("note: the Internet cannot reach %s. If this machine is behind NAT, run this again with --public-address.", addr)
 	}
 	return nil

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/acme"
 )
@@ -29,15 +29,15 @@ func TestBestAddresses(t *testing.T) {
 		{"NAT", "eth0=10.0.0.5 eth1=192.0.2.53", "203.0.113.1", "10.0.0.5"},
 		{"no NAT after all", "eth0=10.0.0.5 eth1=192.0.2.53", "192.0.2.53", "192.0.2.53"},
 	} {
-		var list []localaddr.Address
+		var list []host.Address
 		for field := range strings.FieldsSeq(tt.have) {
 			device, addr, _ := strings.Cut(field, "=")
-			list = append(list, localaddr.Address{IP: netip.MustParseAddr(addr), Device: device})
+			list = append(list, host.Address{IP: netip.MustParseAddr(addr), Device: device})
 		}
 
 		var got []string
 		public, _ := netip.ParseAddr(tt.public)
-		for _, c := range localaddr.Best(list, public) {
+		for _, c := range host.BestAddress(list, public) {
 			got = append(got, c.IP.String())
 		}
 		if strings.Join(got, " ") != tt.want {
@@ -47,7 +47,7 @@ func TestBestAddresses(t *testing.T) {
 }
 
 func TestChooseAddress(t *testing.T) {
-	list := []localaddr.Address{{IP: netip.MustParseAddr("192.0.2.1"), Device: "eth0"}, {IP: netip.MustParseAddr("192.0.2.2"), Device: "eth1"}}
+	list := []host.Address{{IP: netip.MustParseAddr("192.0.2.1"), Device: "eth0"}, {IP: netip.MustParseAddr("192.0.2.2"), Device: "eth1"}}
 	answers := []string{"", "3", "2"}
 	ask := func(string) (answer string, err error) {
 		if len(answers) == 0 {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/logfeed"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/webserver"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
@@ -194,12 +194,12 @@ func parseAddresses(text string) (list []string) {
 
 // ownAddress returns the address of this machine, if it has one that is clearly the best.
 func ownAddress() (string, error) {
-	all, err := localaddr.All()
+	all, err := host.ReachableAddresses()
 	if err != nil {
 		return "", fmt.Errorf("cannot list this machine's addresses: %w", err)
 	}
 
-	switch best := localaddr.Best(all, netip.Addr{}); len(best) {
+	switch best := host.BestAddress(all, netip.Addr{}); len(best) {
 	case 0:
 		return "", errors.New("this machine has no address that clients could reach; name the server with --server")
 	case 1:

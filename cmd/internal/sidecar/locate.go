@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -53,13 +53,13 @@ func Greet(ctx context.Context, cfg Config) (Greeting, error) {
 // FindServer returns the name by which the cluster knows this machine: one of its addresses, its host name, or behind
 // NAT the address at which the node sees it.
 func (g Greeting) FindServer(ctx context.Context) (string, error) {
-	own, err := localaddr.All()
+	own, err := host.ReachableAddresses()
 	if err != nil {
 		return "", fmt.Errorf("cannot list this machine's addresses: %w", err)
 	}
 
 	var names []string
-	for _, a := range slices.Concat(localaddr.Best(own, netip.Addr{}), own) {
+	for _, a := range slices.Concat(host.BestAddress(own, netip.Addr{}), own) {
 		if name := a.IP.String(); !a.IP.IsLinkLocalUnicast() && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
@@ -102,7 +102,7 @@ func (g Greeting) knownServers(ctx context.Context, names []string) (known []str
 
 // CheckReachable returns an error if a machine would register a private address, although it reaches the cluster through NAT.
 func (g Greeting) CheckReachable(id Identity) error {
-	if own, _ := netip.ParseAddr(id.Server); localaddr.IsPublic(g.from) && !localaddr.IsPublic(own) {
+	if own, _ := netip.ParseAddr(id.Server); host.IsPublic(g.from) && !host.IsPublic(own) {
 		return fmt.Errorf("this machine has the private address %s, but the node sees it at %s; name the one that clients use with --server", own, g.from)
 	}
 	return nil

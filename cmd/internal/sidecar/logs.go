@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/localaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/logfeed"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/logproof"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/marker"
@@ -119,6 +119,6 @@ func (s *Sidecar) survey(ctx context.Context, sites api.ServerSites) webserver.S
 // isLocal reports whether a host is an address of this machine.
 func isLocal(host string) bool {
 	addr, _ := netip.ParseAddr(host)
-	own, _ := localaddr.All() // without them, it counts as remote
-	return addr.IsLoopback() || slices.ContainsFunc(own, func(a localaddr.Address) bool { return a.IP == addr })
+	own, _ := host.ReachableAddresses() // without them, it counts as remote
+	return addr.IsLoopback() || slices.ContainsFunc(own, func(a host.Address) bool { return a.IP == addr })
 }

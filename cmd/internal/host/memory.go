@@ -1,5 +1,4 @@
-// Package memlimit finds out how much memory this process may use. Start reading at [Available].
-package memlimit
+package host
 
 import (
 	"io/fs"
@@ -10,12 +9,12 @@ import (
 	"strings"
 )
 
-// Available returns how many bytes this process may use: the least of the machine's memory, the limits of its
+// AvailableMemory returns how many bytes this process may use: the least of the machine's memory, the limits of its
 // cgroup and of those above it, and its data limit. It returns 0 on systems without Linux's /proc.
-func Available() int64 { return available(os.DirFS("/")) }
+func AvailableMemory() int64 { return availableMemory(os.DirFS("/")) }
 
-// available implements Available for a file system.
-func available(root fs.FS) int64 {
+// availableMemory implements AvailableMemory for a file system.
+func availableMemory(root fs.FS) int64 {
 	limits := []int64{
 		readNumber(root, "proc/meminfo", "MemTotal:") << 10,
 		readNumber(root, "proc/self/limits", "Max data size"),

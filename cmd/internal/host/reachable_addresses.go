@@ -1,5 +1,4 @@
-// Package localaddr finds the addresses at which others can reach this machine.
-package localaddr
+package host
 
 import (
 	"fmt"
@@ -29,8 +28,8 @@ func IsPublic(a netip.Addr) bool {
 	return a.IsGlobalUnicast() && !policy.IsPrivateAddress(a)
 }
 
-// All returns the addresses of the interfaces that are up.
-func All() ([]Address, error) {
+// ReachableAddresses returns the addresses of the interfaces that are up.
+func ReachableAddresses() ([]Address, error) {
 	devices, err := net.Interfaces()
 	if err != nil {
 		return nil, err
@@ -52,9 +51,9 @@ func All() ([]Address, error) {
 	return list, nil
 }
 
-// Best returns the addresses that suit a server best. IPv4 comes first even if it is private, because many
+// BestAddress returns the addresses that suit a server best. IPv4 comes first even if it is private, because many
 // resolvers and clients have no IPv6. public is the address at which others reach the machine, if that is known.
-func Best(list []Address, public netip.Addr) []Address {
+func BestAddress(list []Address, public netip.Addr) []Address {
 	only := func(keep func(Address) bool) []Address {
 		return slices.DeleteFunc(slices.Clone(list), func(c Address) bool { return !keep(c) })
 	}

@@ -1,4 +1,4 @@
-package memlimit
+package host
 
 import (
 	"testing"
@@ -38,12 +38,12 @@ func TestAvailableMemory(t *testing.T) {
 			root[file] = &fstest.MapFile{Data: []byte(text)}
 		}
 
-		if got := available(root); got != test.want {
+		if got := availableMemory(root); got != test.want {
 			t.Errorf("%s: got %d, want %d", name, got, test.want)
 		}
 	}
 
-	if got := available(fstest.MapFS{}); got != 0 {
+	if got := availableMemory(fstest.MapFS{}); got != 0 {
 		t.Errorf("without /proc: %d", got)
 	}
 }
