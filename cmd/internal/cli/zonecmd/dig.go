@@ -20,7 +20,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
@@ -182,9 +181,9 @@ func (q *digQuery) targets(ctx context.Context, g *cmdutil.GlobalFlags) ([]digAn
 
 	for _, m := range status.Members {
 		member := policy.Member{Cluster: m.Cluster, DNS: m.Dns, DNSAddress: m.DnsAddress}
-		target := digAnswer{Node: m.Node, Edge: m.Edge, Server: dnsaddr.Of(member)}
+		target := digAnswer{Node: m.Node, Edge: m.Edge, Server: dnsclient.AddressOf(member)}
 		if m.Node == status.Node && !slices.Contains(m.Dns, target.Server) && !slices.ContainsFunc(conn.Addresses(), isRemoteAPI) {
-			target.fallback = dnsaddr.Local(member)
+			target.fallback = dnsclient.LocalAddress(member)
 		}
 		if target.Server != "" && !(m.Edge && m.Stopped != "") {
 			list = append(list, target)
@@ -199,7 +198,7 @@ func (q *digQuery) targets(ctx context.Context, g *cmdutil.GlobalFlags) ([]digAn
 
 // isRemoteAPI reports whether an API address may be that of another machine.
 func isRemoteAPI(u *url.URL) bool {
-	return u.Scheme != "unix" && !dnsaddr.IsLoopback(net.JoinHostPort(u.Hostname(), u.Port()))
+	return u.Scheme != "unix" && !dnsclient.IsLoopback(net.JoinHostPort(u.Hostname(), u.Port()))
 }
 
 // exchange sends msg to a.Server and stores the response in a. It retries a truncated response over TCP.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
@@ -98,10 +98,10 @@ func (svc *Service) Confirmation(ctx context.Context, names []string) (body chan
 	for i, m := range nodes {
 		switch {
 		case isConflict(errs[i]) && contacts[m.ID].Heard:
-			return body, apierr.Errorf(apierr.Conflict, "%s is running, and still answers for your zones at %s; stop it first", m.Node, dnsaddr.Of(m))
+			return body, apierr.Errorf(apierr.Conflict, "%s is running, and still answers for your zones at %s; stop it first", m.Node, dnsclient.AddressOf(m))
 		case isConflict(errs[i]):
 			return body, apierr.Errorf(apierr.Conflict, "%[1]s is not stopped: it still answers for your zones at %[2]s. Stop it first. "+
-				"If another server has taken its address, run meridian cluster remove %[1]s --force", m.Node, dnsaddr.Of(m))
+				"If another server has taken its address, run meridian cluster remove %[1]s --force", m.Node, dnsclient.AddressOf(m))
 		case contacts[m.ID].Heard:
 			return body, apierr.Errorf(apierr.Conflict, "%s has not been silent for %v, so it may still be running; "+
 				"check that its cluster port is open, or stop it, wait that long, and try again", m.Node, rpc.SilentAfter)

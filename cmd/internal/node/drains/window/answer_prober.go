@@ -10,7 +10,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/publish"
@@ -158,9 +158,9 @@ func (p *answerProber) runWatch(ctx context.Context, l *answerWatch) {
 	var all sync.WaitGroup
 	s := p.state()
 	for _, m := range find.Nameservers(s, "") {
-		addr := dnsaddr.Of(m)
+		addr := dnsclient.AddressOf(m)
 		if m.Node == p.node {
-			addr = dnsaddr.Local(m)
+			addr = dnsclient.LocalAddress(m)
 		}
 		if addr == "" || (m.Edge && !s.Silenced(m.Node, p.clock.Now(s))) {
 			continue

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/egress"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/acme"
 	"github.com/meridian-gtm/meridian/dnsserver"
@@ -483,7 +483,7 @@ func DNSAddress(c Config) string {
 	if c.DNS.Advertise != "" {
 		return c.DNS.Advertise
 	}
-	return dnsaddr.Default(c.DNS.Listen, c.Cluster.Listen, c.Cluster.Advertise)
+	return dnsclient.DefaultAddress(c.DNS.Listen, c.Cluster.Listen, c.Cluster.Advertise)
 }
 
 // OwnPorts returns the addresses of a member's own listeners, which no probe may reach (S-16).

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/pathmtu"
@@ -161,7 +161,7 @@ func (svc *Service) addMembers(c *policy.ClusterStatus, found survey) {
 		}
 
 		st.Member = r.Member
-		st.DNSAddress = dnsaddr.Of(r.Member)
+		st.DNSAddress = dnsclient.AddressOf(r.Member)
 		st.LastHeard = units.Duration(time.Since(svc.Started))
 		if age, ok := found.ages[r.ID]; ok {
 			st.LastHeard = age

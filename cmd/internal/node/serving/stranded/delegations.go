@@ -3,7 +3,7 @@ package stranded
 import (
 	"slices"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
@@ -18,7 +18,7 @@ type delegations struct {
 // labels answer. A nameserver that is no known node may be any of them behind NAT, or another provider.
 func (d *delegations) canSpare(s *policy.State, self string, answering []string) bool {
 	m, _ := s.Members.Get(self)
-	if len(answering) == 0 || dnsaddr.Of(m) == "" {
+	if len(answering) == 0 || dnsclient.AddressOf(m) == "" {
 		return false
 	}
 	if d.state != s {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 )
@@ -35,7 +35,7 @@ func memberAddresses(members []policy.Member) (list []netip.Addr) {
 func dnsListeners(nodes []policy.Member, own []string) (list []netip.AddrPort) {
 	addrs := slices.Clone(own)
 	for _, m := range nodes {
-		addrs = append(append(addrs, dnsaddr.Of(m)), m.DNS...)
+		addrs = append(append(addrs, dnsclient.AddressOf(m)), m.DNS...)
 	}
 
 	for _, addr := range own {

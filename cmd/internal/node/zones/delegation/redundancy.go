@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/dnsquery"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
@@ -19,7 +19,7 @@ type nodeHosts map[string][]string
 func hostsOf(nodes []policy.Member, resolve func(host string) []string) nodeHosts {
 	hosts := nodeHosts{}
 	for _, m := range nodes {
-		for _, addr := range append([]string{dnsaddr.Of(m)}, m.DNS...) {
+		for _, addr := range append([]string{dnsclient.AddressOf(m)}, m.DNS...) {
 			host, _, _ := net.SplitHostPort(addr)
 			if ip, err := netip.ParseAddr(host); err == nil {
 				hosts[m.Node] = append(hosts[m.Node], ip.Unmap().String())

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
@@ -185,7 +185,7 @@ func (w *Watcher) HandleLookup(ctx context.Context, _ string, body []byte) ([]by
 // lookUp returns where this node finds some entry points to lead. A node that serves DNS only on loopback, as in the demo,
 // is not where public names lead, and so does not ask the system's resolvers.
 func (w *Watcher) lookUp(ctx context.Context, req lookupRequest) results {
-	reachable := func(addr string) bool { return !dnsaddr.IsLoopback(addr) }
+	reachable := func(addr string) bool { return !dnsclient.IsLoopback(addr) }
 	if len(w.Checker.Resolvers) == 0 && !slices.ContainsFunc(w.Checker.Listen, reachable) {
 		return nil
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/views/alarm"
@@ -26,7 +26,7 @@ func (c *Checker) AddAlarms(replies []rpc.Reply[rpc.StatusReply], a *policy.Alar
 			continue
 		}
 
-		addr := dnsaddr.Of(target.Member)
+		addr := dnsclient.AddressOf(target.Member)
 		var lostBy []string
 		var answers, awaited bool
 		var failure string

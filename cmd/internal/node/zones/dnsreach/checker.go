@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
@@ -77,9 +77,9 @@ func (c *Checker) CountSilent() (n int) {
 
 // Answers reports whether another node answers at a DNS address that is not also this node's.
 func (c *Checker) Answers(ctx context.Context, m policy.Member) bool {
-	s, addr := c.State(), dnsaddr.Of(m)
+	s, addr := c.State(), dnsclient.AddressOf(m)
 	self, _ := s.Members.Get(c.Peers.Self())
-	return addr != "" && addr != dnsaddr.Of(self) && !slices.Contains(self.DNS, addr) && query(ctx, s, m) == nil
+	return addr != "" && addr != dnsclient.AddressOf(self) && !slices.Contains(self.DNS, addr) && query(ctx, s, m) == nil
 }
 
 // Excuse records that the node with an ID withholds its answers. It must say so again within a few seconds.
@@ -93,7 +93,7 @@ func (c *Checker) IsExcused(id string) bool {
 
 // shouldAnswer reports whether a node serves DNS, and is not silent on purpose.
 func (c *Checker) shouldAnswer(s *policy.State, m policy.Member) bool {
-	return !c.IsExcused(m.ID) && dnsaddr.Of(m) != "" && s.Zones.Len() > 0 && !s.Silenced(m.Node, c.Clock.Now(s))
+	return !c.IsExcused(m.ID) && dnsclient.AddressOf(m) != "" && s.Zones.Len() > 0 && !s.Silenced(m.Node, c.Clock.Now(s))
 }
 
 // checkAll queries each node that should be answering. One that sends no reports has an alarm of its own.
@@ -102,7 +102,7 @@ func (c *Checker) checkAll(ctx context.Context) {
 	answered := map[string]string{}
 	var nodes []policy.Member
 	for _, m := range find.Nodes(s, c.Peers.Self()) {
-		if addr := dnsaddr.Of(m); addr != "" && c.answered[m.ID] == addr {
+		if addr := dnsclient.AddressOf(m); addr != "" && c.answered[m.ID] == addr {
 			answered[m.ID] = addr
 		}
 		if c.Peers.Silence(m.ID) == 0 && c.shouldAnswer(s, m) {
@@ -119,7 +119,7 @@ func (c *Checker) checkAll(ctx context.Context) {
 
 	failures, results := map[string]int{}, map[string]rpc.DNSCheck{}
 	for i, m := range nodes {
-		addr := dnsaddr.Of(m)
+		addr := dnsclient.AddressOf(m)
 		if errs[i] == nil {
 			answered[m.ID] = addr
 			results[m.ID] = rpc.DNSCheck{Address: addr, HasAnswered: true}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -23,8 +22,8 @@ const (
 
 // query returns nil if a member's DNS address answers with authority for one of the state's zones.
 func query(ctx context.Context, s *policy.State, m policy.Member) error {
-	addr := dnsaddr.Of(m)
-	if dnsaddr.IsLoopback(addr) && !dnsaddr.IsLoopback(m.Cluster) {
+	addr := dnsclient.AddressOf(m)
+	if dnsclient.IsLoopback(addr) && !dnsclient.IsLoopback(m.Cluster) {
 		return errors.New("only its own machine can reach that address")
 	}
 

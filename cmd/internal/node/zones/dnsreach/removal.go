@@ -12,7 +12,7 @@ import (
 	"github.com/miekg/dns"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/internal/host/dnsclient"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/dnsquery"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
@@ -35,7 +35,7 @@ const (
 // belongs to another member or to one that is joining. Once removed, the node would serve addresses that drains no
 // longer wait for.
 func (c *Checker) CheckStopped(ctx context.Context, m policy.Member, joining ...policy.Member) error {
-	s, addr := c.State(), dnsaddr.Of(m)
+	s, addr := c.State(), dnsclient.AddressOf(m)
 	if addr == "" {
 		return nil
 	}
@@ -49,7 +49,7 @@ func (c *Checker) CheckStopped(ctx context.Context, m policy.Member, joining ...
 
 	own := resolve(ctx, addr)
 	for _, other := range append(others, joining...) {
-		if overlap(own, other.DNS) || overlap(own, resolve(ctx, dnsaddr.Of(other))) {
+		if overlap(own, other.DNS) || overlap(own, resolve(ctx, dnsclient.AddressOf(other))) {
 			return nil
 		}
 	}

@@ -1,5 +1,4 @@
-// Package dnsaddr decides at which address a node's DNS server is queried. It sends nothing. Start with [Of].
-package dnsaddr
+package dnsclient
 
 import (
 	"cmp"
@@ -9,18 +8,18 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Of returns the host and port at which other machines query a member, or "" if it serves no DNS.
-func Of(m policy.Member) string {
+// AddressOf returns the host and port at which other machines query a member, or "" if it serves no DNS.
+func AddressOf(m policy.Member) string {
 	if m.DNSAddress != "" {
 		return m.DNSAddress
 	}
-	return Default(m.DNS, m.Cluster, m.Cluster) // a record from an earlier feature level
+	return DefaultAddress(m.DNS, m.Cluster, m.Cluster) // a record from an earlier feature level
 }
 
-// Default returns the default of dns.advertise, given dns.listen, cluster.listen and cluster.advertise. It prefers a
+// DefaultAddress returns the default of dns.advertise, given dns.listen, cluster.listen and cluster.advertise. It prefers a
 // listener that is reached at the advertised host, which is known to lead to this node and no other. If that host
 // is private, an earlier listener wins, because resolvers are more likely to use it.
-func Default(listen []string, clusterListen, clusterAdvertise string) string {
+func DefaultAddress(listen []string, clusterListen, clusterAdvertise string) string {
 	bound, _, _ := net.SplitHostPort(clusterListen)
 	advertised, _, _ := net.SplitHostPort(clusterAdvertise)
 	private := net.ParseIP(advertised).IsPrivate()
@@ -44,9 +43,9 @@ func Default(listen []string, clusterListen, clusterAdvertise string) string {
 	return cmp.Or(external, loopback)
 }
 
-// Local returns the address at which to query a member from its own machine, which behind NAT may be unable to reach
+// LocalAddress returns the address at which to query a member from its own machine, which behind NAT may be unable to reach
 // the public one. It returns "" if the member serves no DNS.
-func Local(m policy.Member) string {
+func LocalAddress(m policy.Member) string {
 	if len(m.DNS) == 0 {
 		return ""
 	}

@@ -1,4 +1,4 @@
-package dnsaddr
+package dnsclient
 
 import (
 	"strings"
@@ -23,7 +23,7 @@ func TestDefault(t *testing.T) {
 		"loopback only":         {"127.0.0.1:5301", "127.0.0.1", "192.0.2.1", "127.0.0.1:5301"},
 		"agent":                 {"", "0.0.0.0", "192.0.2.1", ""},
 	} {
-		if got := Default(strings.Fields(c.listen), c.bound+":7300", c.advertised+":7300"); got != c.want {
+		if got := DefaultAddress(strings.Fields(c.listen), c.bound+":7300", c.advertised+":7300"); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
@@ -31,15 +31,15 @@ func TestDefault(t *testing.T) {
 
 func TestAddressesOfMember(t *testing.T) {
 	m := policy.Member{Cluster: "192.0.2.1:7300", DNS: []string{":5353"}}
-	if got := Of(m); got != "192.0.2.1:5353" {
+	if got := AddressOf(m); got != "192.0.2.1:5353" {
 		t.Errorf("without a recorded address: got %q, want the cluster's host and the listener's port", got)
 	}
 
 	m.DNSAddress = "198.51.100.1:53"
-	if got := Of(m); got != m.DNSAddress {
+	if got := AddressOf(m); got != m.DNSAddress {
 		t.Errorf("got %q, want the recorded address", got)
 	}
-	if got := Local(m); got != "127.0.0.1:5353" {
+	if got := LocalAddress(m); got != "127.0.0.1:5353" {
 		t.Errorf("on its own machine: got %q, want loopback", got)
 	}
 }
