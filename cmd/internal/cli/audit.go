@@ -17,7 +17,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/typed"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -143,7 +142,7 @@ func parseTimeOrAgo(flag, text string) (time.Time, error) {
 		return time.Now().Add(-time.Duration(ago)).UTC().Truncate(time.Second), nil
 	}
 
-	t, ok := typed.Time(text)
+	t, ok := cmdutil.ParseTime(text)
 	if !ok {
 		return t, fmt.Errorf("%s %q is not a timestamp (2026-11-26T10:00:00Z) or a duration (24h)", flag, text)
 	}

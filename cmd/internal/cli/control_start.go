@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/typed"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
@@ -24,7 +23,7 @@ func (f *controlFlags) startsIn(now time.Time) (string, error) {
 			return "", fmt.Errorf("--in %q is not a positive duration, such as 30m or 2h", f.delay)
 		}
 	case f.at != "":
-		at, ok := typed.Time(f.at)
+		at, ok := cmdutil.ParseTime(f.at)
 		if !ok {
 			return "", fmt.Errorf("--at %q is not a date and time with a zone, such as 2027-01-09T02:00Z or 2027-01-09T03:00+01:00", f.at)
 		}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/zonecmd"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/typed"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -45,7 +44,7 @@ func getRecords(cmd *cobra.Command, g *cmdutil.GlobalFlags, args []string, param
 	}
 	if len(args) > 1 {
 		var err error
-		if params.Name, err = typed.Owner(args[0], args[1]); err != nil {
+		if params.Name, err = cmdutil.ParseOwner(args[0], args[1]); err != nil {
 			return err
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/typed"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -40,7 +39,7 @@ Give a drain's ID, or a TARGET with --since. TARGET is one of
 			params := api.GetResidualParams{Control: args[0]}
 			if target != "" {
 				var ago units.Duration
-				at, ok := typed.Time(since)
+				at, ok := cmdutil.ParseTime(since)
 				if !ok {
 					if err := ago.UnmarshalText([]byte(since)); err != nil || ago <= 0 {
 						return errors.New("a target such as region/us-east needs --since, to say how far back to look for clients that still reach it; give a duration (2h) or a timestamp (2026-01-02T03:04:05Z)")

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/typed"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
@@ -64,7 +63,7 @@ dynamic updates. If two people edit the same record set at once, one edit is rej
 
 // parseUpdate returns an update from the arguments NAME TTL TYPE RDATA...
 func parseUpdate(op api.UpdateOp, zone string, args []string) (api.Update, error) {
-	name, err := typed.Owner(zone, args[0])
+	name, err := cmdutil.ParseOwner(zone, args[0])
 	if err != nil {
 		return api.Update{}, err
 	}
@@ -91,7 +90,7 @@ func zoneUnsetCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			name, err := typed.Owner(args[0], args[1])
+			name, err := cmdutil.ParseOwner(args[0], args[1])
 			if err != nil {
 				return err
 			}

@@ -1,5 +1,4 @@
-// Package typed reads times and DNS names in the forms in which people type or paste them. Start with [Time].
-package typed
+package cmdutil
 
 import (
 	"fmt"
@@ -15,9 +14,9 @@ import (
 // timePattern captures a date, a time of day, and a zone's offset unless it is UTC. A name may follow an offset.
 var timePattern = regexp.MustCompile(`(?i)^(\d{4}-\d\d-\d\d)(?:T|\s+)([\d:.,]+)\s*(?:Z|UTC|GMT|([+-][\d:]+)(?: [A-Z]{3,5})?)$`)
 
-// Time parses a date and time. It needs UTC or an offset, because a server's zone is often not the operator's, and
+// ParseTime parses a date and time. It needs UTC or an offset, because a server's zone is often not the operator's, and
 // abbreviations such as CST are ambiguous.
-func Time(text string) (time.Time, bool) {
+func ParseTime(text string) (time.Time, bool) {
 	parts := timePattern.FindStringSubmatch(strings.TrimSpace(text))
 	if parts == nil {
 		return time.Time{}, false
@@ -33,9 +32,9 @@ func Time(text string) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// Owner completes a name that is relative to a zone, and returns any other text unchanged. It refuses a name that ends
+// ParseOwner completes a name that is relative to a zone, and returns any other text unchanged. It refuses a name that ends
 // in a top-level domain, which is more likely to be misspelt or of another zone.
-func Owner(zone, text string) (string, error) {
+func ParseOwner(zone, text string) (string, error) {
 	apex, badZone := dnszone.ParseName(zone)
 	name, badName := dnszone.ParseName(text)
 	if badZone != nil || badName != nil || text == "" || text == "@" || name.Under(apex) {

@@ -1,4 +1,4 @@
-package typed
+package cmdutil
 
 import (
 	"testing"
@@ -11,14 +11,14 @@ func TestTime(t *testing.T) {
 		"2027-01-09T02:00Z", "2027-01-09 02:00 UTC", "2027-01-09 02:00:00.000Z", "2027-01-09T03:00+0100", "2027-01-09 03:00 +01:00",
 		"2027-01-08 21:00:00-05", " 2027-01-09t02:00z\n", "2027-01-09 03:00:00 +0100 CET",
 	} {
-		if got, ok := Time(text); !ok || !got.Equal(want) {
-			t.Errorf("Time(%q) = %v, %v", text, got, ok)
+		if got, ok := ParseTime(text); !ok || !got.Equal(want) {
+			t.Errorf("ParseTime(%q) = %v, %v", text, got, ok)
 		}
 	}
 
 	for _, text := range []string{"", "2027-01-09", "2027-01-09 02:00", "2027-01-09 02:00 CST", "2027-02-30 02:00Z", "2027-01-09 02:00+1"} {
-		if got, ok := Time(text); ok {
-			t.Errorf("Time(%q) = %v, want a refusal", text, got)
+		if got, ok := ParseTime(text); ok {
+			t.Errorf("ParseTime(%q) = %v, want a refusal", text, got)
 		}
 	}
 }
@@ -29,8 +29,8 @@ func TestOwner(t *testing.T) {
 		"@": "@", "WWW.Example.com": "WWW.Example.com", "example.com.": "example.com.",
 		"www.": "", "www.exmaple.com": "", "www.example.org": "", "a.github.io": "",
 	} {
-		if got, err := Owner("example.com.", text); got != want || (err != nil) != (want == "") {
-			t.Errorf("Owner(%q) = %q, %v; want %q", text, got, err, want)
+		if got, err := ParseOwner("example.com.", text); got != want || (err != nil) != (want == "") {
+			t.Errorf("ParseOwner(%q) = %q, %v; want %q", text, got, err, want)
 		}
 	}
 }
