@@ -8,14 +8,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
-	"github.com/meridian-gtm/meridian/policy/model/auditscan"
 	"github.com/meridian-gtm/meridian/policy/writes/impact"
 )
 
 // A revision is an audit entry whose edits are decoded on demand.
 type revision struct {
 	auditlog.Entry
-	before map[string]json.RawMessage // see auditscan.EarlierValues
+	before map[string]json.RawMessage // see auditlog.EarlierValues
 
 	writesEndpoints *bool // it has edits of single endpoints; nil until that is needed
 	routine         bool  // it only added or deleted one endpoint; set by poolWithout
@@ -33,7 +32,7 @@ func (x *Suspects) find(number uint64) *revision {
 // revisionUpTo returns the last entry that made a revision, up to position i of the audit log, without its edits.
 func (x *Suspects) revisionUpTo(i int) (e auditlog.Entry) {
 	for ; i >= 0 && e.Revision == 0; i-- {
-		e = auditscan.WithoutEdits(auditRecord(x.state, i))
+		e = auditlog.WithoutEdits(auditRecord(x.state, i))
 	}
 	return e
 }
@@ -52,7 +51,7 @@ func (x *Suspects) writeBefore(id string, number uint64) uint64 {
 		for i, read := x.state.Audit.Len()-1, 0; i >= 0 && read < maxHistoryBytes; i-- {
 			record := auditRecord(x.state, i)
 			read += len(record.Entry)
-			for object := range auditscan.Objects(record) {
+			for object := range auditlog.ScanObjects(record) {
 				whole := auditlog.Edit{Object: object}.Whole()
 				x.history[whole] = append(x.history[whole], i)
 			}
@@ -93,8 +92,8 @@ func (d *cutDates) of(s *policy.State, zone dnszone.Name, cut impact.Override) i
 	for i := s.Audit.Len() - 1; i >= 0 && d.read < maxCutSearch; i-- {
 		record := auditRecord(s, i)
 		d.read += len(record.Entry)
-		if auditscan.CreatesRRset(record, zone.String(), id) {
-			d.known[cut.At] = auditscan.WithoutEdits(record).Clock
+		if auditlog.CreatesRRset(record, zone.String(), id) {
+			d.known[cut.At] = auditlog.WithoutEdits(record).Clock
 			break
 		}
 	}

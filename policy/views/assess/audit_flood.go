@@ -5,7 +5,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
-	"github.com/meridian-gtm/meridian/policy/model/auditscan"
 )
 
 const (
@@ -36,7 +35,7 @@ func FindAuditFlood(s *policy.State, now time.Time) (flood AuditFlood, found boo
 		return flood, false
 	}
 
-	took := now.Sub(time.Unix(0, auditscan.WithoutEdits(first).Clock))
+	took := now.Sub(time.Unix(0, auditlog.WithoutEdits(first).Clock))
 	if took >= minAuditReach/floodParts {
 		return flood, false
 	}
@@ -45,7 +44,7 @@ func FindAuditFlood(s *policy.State, now time.Time) (flood AuditFlood, found boo
 	entries := map[string]int{}
 	for i := range floodSamples {
 		r, _ := s.Audit.Get(auditlog.Key(first.Seq + uint64(i*count/floodSamples)))
-		actor := auditscan.WithoutEdits(r).Actor
+		actor := auditlog.WithoutEdits(r).Actor
 		entries[actor]++
 		if entries[actor] > floodSamples*2/3 {
 			flood.Actor = actor

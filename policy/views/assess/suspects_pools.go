@@ -8,7 +8,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
-	"github.com/meridian-gtm/meridian/policy/model/auditscan"
 )
 
 // poolWrites holds the newest writes to a pool. Servers may register many times after the edit that broke it.
@@ -35,7 +34,7 @@ func (x *Suspects) revisionsOf(o *policy.Object[policy.Pool], endpoint string) [
 	numbers = append(numbers, x.revisionOf(writes.whole))
 	for _, e := range o.Spec.Endpoints {
 		record, ok := writes.endpoints[e.Name]
-		if ok && (e.Name == endpoint || (endpoint == "" && auditscan.Replaces(record))) {
+		if ok && (e.Name == endpoint || (endpoint == "" && auditlog.Replaces(record))) {
 			numbers = append(numbers, x.revisionOf(record))
 		}
 	}
@@ -44,7 +43,7 @@ func (x *Suspects) revisionsOf(o *policy.Object[policy.Pool], endpoint string) [
 
 // revisionOf returns the revision that a record created, or 0, and spares find the search for it.
 func (x *Suspects) revisionOf(record auditlog.Record) uint64 {
-	e := auditscan.WithoutEdits(record)
+	e := auditlog.WithoutEdits(record)
 	if x.revisions[e.Revision] == nil {
 		x.revisions[e.Revision] = &revision{Entry: e}
 	}
@@ -56,7 +55,7 @@ func (x *Suspects) writesOf(pool string) *poolWrites {
 	r := x.find(x.state.Pools.Ref(pool).Rev)
 	if r.writesEndpoints == nil {
 		record, _ := x.state.Audit.Get(auditlog.Key(r.Seq))
-		r.writesEndpoints = new(auditscan.Count(record, "endpoint/") > 0)
+		r.writesEndpoints = new(auditlog.CountEdits(record, "endpoint/") > 0)
 	}
 	if !*r.writesEndpoints {
 		return nil
@@ -73,7 +72,7 @@ func findPoolWrites(s *policy.State) map[string]*poolWrites {
 	found := map[string]*poolWrites{}
 	whole := map[string]auditlog.Record{}
 	for _, record := range s.Audit.All {
-		for object := range auditscan.Objects(record) {
+		for object := range auditlog.ScanObjects(record) {
 			edit := auditlog.Edit{Object: object}
 			if pool, ok := strings.CutPrefix(edit.Object, "pool/"); ok {
 				whole[pool] = record
@@ -125,7 +124,7 @@ func (x *Suspects) poolWithout(pool *policy.Pool, number uint64, before map[stri
 		}
 
 		written = true
-		r.routine = auditscan.Count(record, "") == 1
+		r.routine = auditlog.CountEdits(record, "") == 1
 		value := before[policy.EndpointID(pool.Name, name)]
 		if i := pool.EndpointIndex(name); value == nil && i >= 0 && pool.Endpoints[i].RemoveAfter != 0 {
 			continue // a registration that ends by itself needs no undo

@@ -12,7 +12,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
-	"github.com/meridian-gtm/meridian/policy/model/auditscan"
 	"github.com/meridian-gtm/meridian/policy/writes/impact"
 )
 
@@ -56,7 +55,7 @@ func (q search) edits(number uint64) map[string]json.RawMessage {
 
 	if r.before == nil {
 		record, _ := q.state.Audit.Get(auditlog.Key(r.Seq))
-		r.before = auditscan.EarlierValues(record)
+		r.before = auditlog.EarlierValues(record)
 	}
 	return r.before
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
-	"github.com/meridian-gtm/meridian/policy/model/auditscan"
 )
 
 const (
@@ -54,7 +53,7 @@ func (tx *txn) recallTokens(from *policy.State) {
 	}
 
 	deletedIn := func(_ string, r auditlog.Record) bool {
-		if auditscan.Count(r, "token/") == 0 {
+		if auditlog.CountEdits(r, "token/") == 0 {
 			return true
 		}
 
@@ -116,7 +115,7 @@ func namedActors(s *policy.State) map[string]bool {
 	}
 
 	inEntry := func(_ string, r auditlog.Record) bool {
-		actor, object := auditscan.ActorAndObject(r)
+		actor, object := auditlog.ActorAndObject(r)
 		add(actor, strings.TrimPrefix(object, "token/"))
 		return true
 	}

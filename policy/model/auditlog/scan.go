@@ -1,22 +1,17 @@
-// Package auditscan reads parts of an audit record without decoding all its edits, which can take megabytes.
-//
-// It relies on the order of the fields in [auditlog.Entry] and [auditlog.Edit], which is fixed because entries are hashed.
-package auditscan
+package auditlog
 
 import (
 	"bytes"
 	"encoding/json"
 	"iter"
 	"slices"
-
-	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
 
 // editStart begins the JSON of each edit in an audit entry.
 const editStart = `{"object":"`
 
 // WithoutEdits decodes a record apart from its edits. An unreadable one gives the zero entry.
-func WithoutEdits(record auditlog.Record) auditlog.Entry {
+func WithoutEdits(record Record) Entry {
 	if head, _, ok := bytes.Cut(record.Entry, []byte(`,"edits":`)); ok {
 		record.Entry = append(slices.Clip(head), '}')
 	}
@@ -26,7 +21,7 @@ func WithoutEdits(record auditlog.Record) auditlog.Entry {
 }
 
 // ActorAndObject returns those two fields of a record's entry, with any escapes that JSON has added.
-func ActorAndObject(record auditlog.Record) (actor, object string) {
+func ActorAndObject(record Record) (actor, object string) {
 	head, _, _ := bytes.Cut(record.Entry, []byte(`,"edits":`))
 	field := func(start string) string {
 		_, rest, _ := bytes.Cut(head, []byte(start))
@@ -37,7 +32,7 @@ func ActorAndObject(record auditlog.Record) (actor, object string) {
 }
 
 // edits yields the JSON of each edit's ID, with its quotes, and the record's text from the start of that edit.
-func edits(record auditlog.Record) iter.Seq2[[]byte, []byte] {
+func edits(record Record) iter.Seq2[[]byte, []byte] {
 	return func(yield func(id, text []byte) bool) {
 		for rest := record.Entry; ; {
 			at := bytes.Index(rest, []byte(editStart))
@@ -65,8 +60,8 @@ func edits(record auditlog.Record) iter.Seq2[[]byte, []byte] {
 	}
 }
 
-// Objects yields the IDs of the objects that a record edited.
-func Objects(record auditlog.Record) iter.Seq[string] {
+// ScanObjects yields the IDs of the objects that a record edited.
+func ScanObjects(record Record) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for id := range edits(record) {
 			if !yield(unquote(id)) {
@@ -87,8 +82,8 @@ func unquote(quoted []byte) string {
 	return text
 }
 
-// Count returns how many of a record's edits are to objects whose IDs have a prefix, which must need no escaping.
-func Count(record auditlog.Record, prefix string) (n int) {
+// CountEdits returns how many of a record's edits are to objects whose IDs have a prefix, which must need no escaping.
+func CountEdits(record Record, prefix string) (n int) {
 	for id := range edits(record) {
 		if bytes.HasPrefix(id[1:], []byte(prefix)) {
 			n++
@@ -98,19 +93,19 @@ func Count(record auditlog.Record, prefix string) (n int) {
 }
 
 // Replaces reports whether a record changed or deleted an existing object.
-func Replaces(record auditlog.Record) bool {
+func Replaces(record Record) bool {
 	return bytes.Contains(record.Entry, []byte(`"before":`))
 }
 
 // CreatesRRset reports whether a record created the RRset with an ID in a zone.
-func CreatesRRset(record auditlog.Record, zone, id string) bool {
-	start, _ := json.Marshal(auditlog.Edit{Object: id, Zone: zone}) // strings always encode
+func CreatesRRset(record Record, zone, id string) bool {
+	start, _ := json.Marshal(Edit{Object: id, Zone: zone}) // strings always encode
 	return bytes.Contains(record.Entry, append(bytes.TrimSuffix(start, []byte("}")), `,"after"`...))
 }
 
 // EarlierValues returns, by object, the values that a record's edits replaced, and nil for each RRset that they created.
 // It skips other new objects without decoding them, because every status may read a first import of thousands.
-func EarlierValues(record auditlog.Record) map[string]json.RawMessage {
+func EarlierValues(record Record) map[string]json.RawMessage {
 	values := map[string]json.RawMessage{}
 	for id, text := range edits(record) {
 		// An RRset has its zone here, and so is decoded.
@@ -118,7 +113,7 @@ func EarlierValues(record auditlog.Record) map[string]json.RawMessage {
 			continue
 		}
 
-		var edit auditlog.Edit
+		var edit Edit
 		if json.NewDecoder(bytes.NewReader(text)).Decode(&edit) != nil {
 			break
 		}

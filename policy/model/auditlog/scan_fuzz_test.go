@@ -1,4 +1,4 @@
-package auditscan
+package auditlog
 
 import (
 	"encoding/json"
@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
 
 // Scanning agrees with decoding, whatever users have put in the reason, the names and the maps of an object.
@@ -17,7 +16,7 @@ func FuzzScan(f *testing.F) {
 	f.Add("", `a\032\"&b.example.com`, "before", `{"object":"`)
 
 	f.Fuzz(func(t *testing.T, reason, owner, key, value string) {
-		EarlierValues(auditlog.Record{Entry: []byte(reason)}) // damage must cause no panic
+		EarlierValues(Record{Entry: []byte(reason)}) // damage must cause no panic
 
 		name, err := dnszone.ParseName(owner)
 		if err != nil {
@@ -26,19 +25,19 @@ func FuzzScan(f *testing.F) {
 
 		zone, created := name.String(), "rrset/"+name.String()+"/2"
 		before, _ := json.Marshal(map[string]any{"labels": map[string]string{key: value}})
-		entry, _ := json.Marshal(auditlog.Entry{Seq: 3, Reason: reason, Edits: []auditlog.Edit{
+		entry, _ := json.Marshal(Entry{Seq: 3, Reason: reason, Edits: []Edit{
 			{Object: "service/" + zone, After: "1"},
 			{Object: "pool/web", Before: before, After: "2"},
 			{Object: created, Zone: zone, After: "3"},
 			{Object: "endpoint/web/a", After: "4"},
 		}})
-		record := auditlog.Record{Entry: entry}
+		record := Record{Entry: entry}
 
 		ids := []string{"service/" + zone, "pool/web", created, "endpoint/web/a"}
-		if got := slices.Collect(Objects(record)); !slices.Equal(got, ids) {
+		if got := slices.Collect(ScanObjects(record)); !slices.Equal(got, ids) {
 			t.Errorf("got the objects %q, want %q", got, ids)
 		}
-		if got := Count(record, "endpoint/"); got != 1 {
+		if got := CountEdits(record, "endpoint/"); got != 1 {
 			t.Errorf("got %d endpoints, want 1", got)
 		}
 		if !CreatesRRset(record, zone, created) {

@@ -1,38 +1,36 @@
-package auditscan
+package auditlog
 
 import (
 	"encoding/json"
 	"reflect"
 	"slices"
 	"testing"
-
-	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
 
 // reason imitates the JSON that the package searches for.
 const reason = `,"edits":[{"object":"endpoint/x/y","before":1}]`
 
-func recordOf(t *testing.T, edits ...auditlog.Edit) auditlog.Record {
+func recordOf(t *testing.T, edits ...auditlog.Edit) Record {
 	t.Helper()
-	entry, err := json.Marshal(auditlog.Entry{Seq: 3, Revision: 7, Reason: reason, Edits: edits})
+	entry, err := json.Marshal(Entry{Seq: 3, Revision: 7, Reason: reason, Edits: edits})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return auditlog.Record{Seq: 3, Entry: entry}
+	return Record{Seq: 3, Entry: entry}
 }
 
 func TestScanMatchesEncoding(t *testing.T) {
 	const zone, created, changed = "example.com", "rrset/a.example.com/2", "rrset/b.example.com/2"
-	added := auditlog.Edit{Object: "endpoint/web/a", After: "1"}
+	added := Edit{Object: "endpoint/web/a", After: "1"}
 	record := recordOf(t, added,
-		auditlog.Edit{Object: created, Zone: zone, After: "2"},
-		auditlog.Edit{Object: changed, Zone: zone, Before: json.RawMessage(`{"ttl":5}`), After: "3"})
+		Edit{Object: created, Zone: zone, After: "2"},
+		Edit{Object: changed, Zone: zone, Before: json.RawMessage(`{"ttl":5}`), After: "3"})
 
 	for name, c := range map[string]struct{ got, want any }{
-		"entry":          {WithoutEdits(record), auditlog.Entry{Seq: 3, Revision: 7, Reason: reason}},
-		"objects":        {slices.Collect(Objects(record)), []string{added.Object, created, changed}},
-		"all edits":      {Count(record, ""), 3},
-		"endpoints":      {Count(record, "endpoint/"), 1},
+		"entry":          {WithoutEdits(record), Entry{Seq: 3, Revision: 7, Reason: reason}},
+		"objects":        {slices.Collect(ScanObjects(record)), []string{added.Object, created, changed}},
+		"all edits":      {CountEdits(record, ""), 3},
+		"endpoints":      {CountEdits(record, "endpoint/"), 1},
 		"replaces":       {Replaces(record), true},
 		"only adds":      {Replaces(recordOf(t, added)), false},
 		"new RRset":      {CreatesRRset(record, zone, created), true},
