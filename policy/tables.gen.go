@@ -5,7 +5,6 @@ package policy
 import (
 	"github.com/meridian-gtm/meridian/policy/base/cowtree"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/model/acmecert"
 	"github.com/meridian-gtm/meridian/policy/model/feed"
 	"github.com/meridian-gtm/meridian/policy/model/location"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
@@ -30,34 +29,34 @@ func (t *BoolTable) Descend(k string, f func(string, bool) bool) { cowtree.Desce
 func (t *BoolTable) Refs(f func(string, *bool) bool)             { cowtree.Refs(&t.Tree, f) }
 func (t *BoolTable) MarkedRefs(f func(string, *bool) bool)       { cowtree.MarkedRefs(&t.Tree, f) }
 
-// CertificateTable maps strings to values of type acmecert.Certificate. [cowtree.Table] describes its methods.
+// CertificateTable maps strings to values of type Certificate. [cowtree.Table] describes its methods.
 type CertificateTable struct{ cowtree.Tree }
 
 func (t *CertificateTable) Copy() *CertificateTable { return &CertificateTable{cowtree.Copy(&t.Tree)} }
-func (t *CertificateTable) Get(key string) (acmecert.Certificate, bool) {
-	return cowtree.Get[acmecert.Certificate](&t.Tree, key)
+func (t *CertificateTable) Get(key string) (Certificate, bool) {
+	return cowtree.Get[Certificate](&t.Tree, key)
 }
-func (t *CertificateTable) Ref(key string) *acmecert.Certificate {
-	return cowtree.Ref[acmecert.Certificate](&t.Tree, key)
+func (t *CertificateTable) Ref(key string) *Certificate {
+	return cowtree.Ref[Certificate](&t.Tree, key)
 }
-func (t *CertificateTable) Set(key string, v acmecert.Certificate) { cowtree.Set(&t.Tree, key, &v) }
+func (t *CertificateTable) Set(key string, v Certificate) { cowtree.Set(&t.Tree, key, &v) }
 func (t *CertificateTable) Since(was *CertificateTable) ([]string, bool) {
 	return cowtree.Since(&t.Tree, &was.Tree)
 }
 func (t *CertificateTable) Touched(was *CertificateTable) []string {
 	return cowtree.Touched(&t.Tree, &was.Tree)
 }
-func (t *CertificateTable) All(f func(string, acmecert.Certificate) bool) {
+func (t *CertificateTable) All(f func(string, Certificate) bool) {
 	cowtree.Ascend(&t.Tree, "", f)
 }
-func (t *CertificateTable) Ascend(k string, f func(string, acmecert.Certificate) bool) {
+func (t *CertificateTable) Ascend(k string, f func(string, Certificate) bool) {
 	cowtree.Ascend(&t.Tree, k, f)
 }
-func (t *CertificateTable) Descend(k string, f func(string, acmecert.Certificate) bool) {
+func (t *CertificateTable) Descend(k string, f func(string, Certificate) bool) {
 	cowtree.Descend(&t.Tree, k, f)
 }
-func (t *CertificateTable) Refs(f func(string, *acmecert.Certificate) bool) { cowtree.Refs(&t.Tree, f) }
-func (t *CertificateTable) MarkedRefs(f func(string, *acmecert.Certificate) bool) {
+func (t *CertificateTable) Refs(f func(string, *Certificate) bool) { cowtree.Refs(&t.Tree, f) }
+func (t *CertificateTable) MarkedRefs(f func(string, *Certificate) bool) {
 	cowtree.MarkedRefs(&t.Tree, f)
 }
 

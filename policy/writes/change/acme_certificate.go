@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/model/acmecert"
 )
 
 const (
@@ -26,13 +26,13 @@ const (
 // ClaimCertificate takes or extends the lease to order an ACME certificate, and publishes the order's DNS challenge
 // records. The outcome's Made is the certificate's ID if the holder has the lease. Otherwise nothing has changed.
 type ClaimCertificate struct {
-	ID        string               `json:"id"`
-	Directory string               `json:"directory"`
-	Names     []string             `json:"names"`
-	Holder    string               `json:"holder"`
-	Replaces  int64                `json:"replaces,omitempty"` // Expires of the certificate that the holder saw
-	Account   []byte               `json:"account"`            // used if the cluster has none at this directory
-	Proofs    []acmecert.Challenge `json:"proofs,omitempty"`
+	ID        string                        `json:"id"`
+	Directory string                        `json:"directory"`
+	Names     []string                      `json:"names"`
+	Holder    string                        `json:"holder"`
+	Replaces  int64                         `json:"replaces,omitempty"` // Expires of the certificate that the holder saw
+	Account   []byte                        `json:"account"`            // used if the cluster has none at this directory
+	Proofs    []policy.CertificateChallenge `json:"proofs,omitempty"`
 }
 
 // level returns the feature level that the change needs.
@@ -119,7 +119,7 @@ func (b FinishCertificate) apply(tx *txn) error {
 }
 
 // putCertificate stores a certificate, and replaces its challenge TXT records in the zones with proofs.
-func (tx *txn) putCertificate(c acmecert.Certificate, proofs []acmecert.Challenge) error {
+func (tx *txn) putCertificate(c policy.Certificate, proofs []policy.CertificateChallenge) error {
 	tx.skipReview = true // node.yaml asks for this, and nobody is there to approve a renewal
 	for _, p := range slices.Concat(c.Proofs, proofs) {
 		z := tx.ZoneFor(p.Name)

@@ -10,7 +10,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/model/acmecert"
 	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 )
@@ -143,8 +142,8 @@ func TestUpdateGuards(t *testing.T) {
 
 func TestCertificateClaims(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Zones)
-	proof := acmecert.Challenge{Name: name("_acme-challenge.example.com"), Text: "x"}
-	claim := func(holder string, after int64, proofs ...acmecert.Challenge) bool {
+	proof := policy.CertificateChallenge{Name: name("_acme-challenge.example.com"), Text: "x"}
+	claim := func(holder string, after int64, proofs ...policy.CertificateChallenge) bool {
 		b := ClaimCertificate{ID: "c", Holder: holder, Account: []byte(holder), Proofs: proofs}
 		return cl.acceptChange(Change{Clock: cl.s.Clock + after, Body: b}).Made != ""
 	}

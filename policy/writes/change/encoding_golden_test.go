@@ -16,7 +16,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/model/acmecert"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 	"github.com/meridian-gtm/meridian/policy/model/feed"
 	"github.com/meridian-gtm/meridian/policy/model/location"
@@ -166,7 +165,7 @@ func sampleChanges(t testingT) []Change {
 		with(&EditTSIGKey{name("acme"), &[]tsigkey.Grant{}, new(10), new(true), []byte{2}, true}),
 		with(&DeleteTSIGKey{name("acme")}),
 		with(&UpdateZone{"01", 1_900_000_000, name("acme"), name("example.com"), []UpdateRecord{{name("example.com"), classAny, 6, 0, nil}}, []UpdateRecord{{name("a.example.com"), classIN, 1, 60, []byte{192, 0, 2, 1}}}}),
-		with(&ClaimCertificate{"c1", "https://ca.example/dir", []string{"example.com"}, "ns1", 1, []byte{1}, []acmecert.Challenge{{Name: name("_acme-challenge.example.com"), Text: "x"}}}),
+		with(&ClaimCertificate{"c1", "https://ca.example/dir", []string{"example.com"}, "ns1", 1, []byte{1}, []policy.CertificateChallenge{{Name: name("_acme-challenge.example.com"), Text: "x"}}}),
 		with(&FinishCertificate{ID: "c1", Holder: "ns1", Chain: [][]byte{{1}}, Sealed: []byte{2}, Expires: 3}),
 		with(&Rollback{17, true}),
 		with(&PutObject{Config: policy.Config{Pools: conf.Pools[:1]}, Force: true}),
@@ -397,7 +396,7 @@ func zonesState(t *testing.T) *policy.State {
 	cl.accept(RecordFetches{[]Fetch{{Zone: begun.Zone, Asked: begun.Asked, Whole: true, Sets: dnszone.AppendRRset([]byte(begun.Zone), *zone(t, "example.org").SOA())}}})
 	s, key := cl.s.Clone(), name("example.com").Key()
 	s.Takeovers.Set(begun.Zone.Key(), *s.Signings.Ref(key))
-	s.Certificates.Set("c1", acmecert.Certificate{ID: "c1", Sealed: []byte{1}, Account: []byte{2}})
+	s.Certificates.Set("c1", policy.Certificate{ID: "c1", Sealed: []byte{1}, Account: []byte{2}})
 	s.Lingering.Set(key, 17)
 	s.Released.Set(key, name("catalog.example"))
 	s.Updates.Set("01", policy.UpdateAnswer{Index: 7, Rcode: 5, Reason: "why"})

@@ -9,7 +9,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/cowtree"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/model/acmecert"
 	"github.com/meridian-gtm/meridian/policy/model/secrets"
 	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
@@ -82,7 +81,7 @@ func (w *sealedWalker) walk(s *policy.State) {
 		w.visit(k.SealName(), &k.Sealed)
 		w.visit(k.SealName(), &k.Previous)
 	})
-	walkTable(w, s.Certificates, func(_ string, c *acmecert.Certificate) {
+	walkTable(w, s.Certificates, func(_ string, c *policy.Certificate) {
 		w.visit(c.SealName(), &c.Account)
 		w.visit(c.SealName(), &c.Sealed)
 	})

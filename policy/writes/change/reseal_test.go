@@ -9,7 +9,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/model/acmecert"
 	"github.com/meridian-gtm/meridian/policy/model/secrets"
 	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
@@ -41,7 +40,7 @@ func TestResealReachesEveryValue(t *testing.T) {
 	s.Takeovers.Set("b", zonesign.Signing{Zone: name("b.example"), Policy: zonesign.Policy{Name: name("b.example")}, Keys: signingKeys("standby")})
 	s.Drafts.Set("d", policy.Draft{Body: draft})
 	s.TSIGKeys.Set("k", tsigkey.Key{Name: name("k"), Sealed: sealed("tsig/" + name("k").String()), Previous: sealed("tsig/" + name("k").String())})
-	s.Certificates.Set("c", acmecert.Certificate{Directory: "d", Account: sealed("acme/d"), Sealed: sealed("acme/d")})
+	s.Certificates.Set("c", policy.Certificate{Directory: "d", Account: sealed("acme/d"), Sealed: sealed("acme/d")})
 
 	before := sealedValues(s)
 	next := s.Clone()
@@ -67,10 +66,10 @@ func sealedValues(s *policy.State) (values []string) {
 
 // A sealed value that sealedWalker misses would be lost in a rekey, so every field of bytes must be classified.
 func TestBinaryFieldsAreClassified(t *testing.T) {
-	const walked = `acmecert.Certificate.Account acmecert.Certificate.Sealed policy.Cluster.JoinKeys policy.Cluster.OldKeys
+	const walked = `policy.Certificate.Account policy.Certificate.Sealed policy.Cluster.JoinKeys policy.Cluster.OldKeys
 		policy.Cluster.OldPassphrases policy.Cluster.Passphrase policy.CookieKey.Sealed policy.Draft.Body policy.User.Password
 		secrets.Secret.Sealed tsigkey.Key.Previous tsigkey.Key.Sealed zonesign.Key.Sealed`
-	const others = `acmecert.Certificate.Chain policy.Cluster.CA policy.Cluster.CAKey policy.MemberKey.Public policy.Rekey.CA
+	const others = `policy.Certificate.Chain policy.Cluster.CA policy.Cluster.CAKey policy.MemberKey.Public policy.Rekey.CA
 		policy.Rekey.CAKey policy.Shutdown.InService policy.StagedWrite.Chunks policy.Token.Hash zonesign.Key.DNSKEY
 		zonesign.Signing.CDS zonesign.Signing.CDNSKEY zonesign.ForeignRecord.Data zonesign.ParentAnswer.DS
 		dnszone.RRset.Data policy.ClassWeight.Orders`

@@ -16,9 +16,9 @@ import (
 
 	"golang.org/x/crypto/acme"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/model/acmecert"
 )
 
 // The listeners that can use the certificate.
@@ -100,7 +100,7 @@ func (c *Config) directory() string { return cmp.Or(c.Directory, acme.LetsEncryp
 
 // wantedCertificate returns the ID, directory and names of the configured certificate. The order and case of the names
 // do not affect the ID.
-func (c *Config) wantedCertificate() acmecert.Certificate {
+func (c *Config) wantedCertificate() policy.Certificate {
 	names := make([]string, len(c.Names))
 	for i, name := range c.Names {
 		names[i] = normalizeName(name)
@@ -108,7 +108,7 @@ func (c *Config) wantedCertificate() acmecert.Certificate {
 	slices.Sort(names)
 	names = slices.Compact(names)
 	sum := sha256.Sum256([]byte(c.directory() + " " + strings.Join(names, " ")))
-	return acmecert.Certificate{ID: fmt.Sprintf("%x", sum[:8]), Directory: c.directory(), Names: names}
+	return policy.Certificate{ID: fmt.Sprintf("%x", sum[:8]), Directory: c.directory(), Names: names}
 }
 
 // normalizeName returns a name in lower-case ASCII without the final dot, or "" if it is not valid.

@@ -14,7 +14,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/model/acmecert"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 )
@@ -158,7 +157,7 @@ func (m *Manager) publishProof(ctx context.Context, c *claim, client *acme.Clien
 	if err != nil {
 		return nil, "", err
 	}
-	return auth.Challenges[i], zone, c.extend(ctx, acmecert.Challenge{Name: name, Text: text})
+	return auth.Challenges[i], zone, c.extend(ctx, policy.CertificateChallenge{Name: name, Text: text})
 }
 
 // awaitPropagation waits until all nameservers of the zones serve the proofs, or for propagationTimeout.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/model/acmecert"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
@@ -61,7 +60,7 @@ func (m *Manager) renew(ctx context.Context, replaces int64) error {
 
 // extend acquires or renews the claim, and publishes additional proofs. It returns errClaimTaken if another node holds
 // the claim.
-func (c *claim) extend(ctx context.Context, proofs ...acmecert.Challenge) error {
+func (c *claim) extend(ctx context.Context, proofs ...policy.CertificateChallenge) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.body.Proofs = append(c.body.Proofs, proofs...)

@@ -23,7 +23,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/textfile"
-	"github.com/meridian-gtm/meridian/policy/model/acmecert"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
@@ -56,7 +55,7 @@ type Node struct {
 // Manager keeps one node's certificate current.
 type Manager struct {
 	node    Node
-	want    acmecert.Certificate
+	want    policy.Certificate
 	account acme.Account
 	http    *http.Client
 	// readFiles reads the CA and EAB files. It is nil once that has succeeded.
@@ -205,7 +204,7 @@ func (m *Manager) Run(ctx context.Context) {
 
 // renewalDue reports whether the certificate is missing or has less than a third of its lifetime left, and an order may
 // start.
-func (m *Manager) renewalDue(stored acmecert.Certificate, now int64) bool {
+func (m *Manager) renewalDue(stored policy.Certificate, now int64) bool {
 	if (now < stored.Until && stored.Holder != m.node.Label) || now < m.notBefore {
 		return false
 	}

@@ -1,6 +1,4 @@
-// Package acmecert defines the stored form of the TLS certificates that nodes order by ACME. It knows nothing of the
-// protocol, which the node's package acme speaks. Start reading at [Certificate].
-package acmecert
+package policy
 
 import "github.com/meridian-gtm/meridian/policy/base/dnszone"
 
@@ -19,11 +17,11 @@ type Certificate struct {
 	Until    int64  `json:"until,omitempty"`
 	Failures int    `json:"failures,omitempty"` // consecutive
 	// Proofs are the TXT records of the current order, so that any node can remove them.
-	Proofs []Challenge `json:"proofs,omitempty"`
+	Proofs []CertificateChallenge `json:"proofs,omitempty"`
 }
 
-// Challenge is a TXT record that answers an ACME challenge.
-type Challenge struct {
+// CertificateChallenge is a TXT record that answers an ACME challenge.
+type CertificateChallenge struct {
 	Name dnszone.Name `json:"name"`
 	Text string       `json:"text"`
 }
