@@ -51,9 +51,9 @@ func ReachableAddresses() ([]Address, error) {
 	return list, nil
 }
 
-// BestAddress returns the addresses that suit a server best. IPv4 comes first even if it is private, because many
+// BestAddresses returns the addresses that suit a server best. IPv4 comes first even if it is private, because many
 // resolvers and clients have no IPv6. public is the address at which others reach the machine, if that is known.
-func BestAddress(list []Address, public netip.Addr) []Address {
+func BestAddresses(list []Address, public netip.Addr) []Address {
 	only := func(keep func(Address) bool) []Address {
 		return slices.DeleteFunc(slices.Clone(list), func(c Address) bool { return !keep(c) })
 	}

@@ -182,7 +182,7 @@ func (m *machine) completeSettings() error {
 		return fmt.Errorf("cannot list this machine's addresses: %v; pass --address", err)
 	}
 
-	s.Address, err = chooseAddress(host.BestAddress(all, s.Public), m.ask)
+	s.Address, err = chooseAddress(host.BestAddresses(all, s.Public), m.ask)
 	if s.Public == s.Address {
 		s.Public = netip.Addr{}
 	}

@@ -37,7 +37,7 @@ func TestBestAddresses(t *testing.T) {
 
 		var got []string
 		public, _ := netip.ParseAddr(tt.public)
-		for _, c := range host.BestAddress(list, public) {
+		for _, c := range host.BestAddresses(list, public) {
 			got = append(got, c.IP.String())
 		}
 		if strings.Join(got, " ") != tt.want {

@@ -199,7 +199,7 @@ func ownAddress() (string, error) {
 		return "", fmt.Errorf("cannot list this machine's addresses: %w", err)
 	}
 
-	switch best := host.BestAddress(all, netip.Addr{}); len(best) {
+	switch best := host.BestAddresses(all, netip.Addr{}); len(best) {
 	case 0:
 		return "", errors.New("this machine has no address that clients could reach; name the server with --server")
 	case 1:

@@ -59,7 +59,7 @@ func (g Greeting) FindServer(ctx context.Context) (string, error) {
 	}
 
 	var names []string
-	for _, a := range slices.Concat(host.BestAddress(own, netip.Addr{}), own) {
+	for _, a := range slices.Concat(host.BestAddresses(own, netip.Addr{}), own) {
 		if name := a.IP.String(); !a.IP.IsLinkLocalUnicast() && !slices.Contains(names, name) {
 			names = append(names, name)
 		}

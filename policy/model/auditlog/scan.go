@@ -7,6 +7,9 @@ import (
 	"slices"
 )
 
+// The functions in this file read parts of a record without decoding all its edits, which can take megabytes. They rely
+// on the order of the fields in Entry and Edit, which is fixed because entries are hashed.
+
 // editStart begins the JSON of each edit in an audit entry.
 const editStart = `{"object":"`
 

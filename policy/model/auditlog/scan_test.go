@@ -10,7 +10,7 @@ import (
 // reason imitates the JSON that the package searches for.
 const reason = `,"edits":[{"object":"endpoint/x/y","before":1}]`
 
-func recordOf(t *testing.T, edits ...auditlog.Edit) Record {
+func recordOf(t *testing.T, edits ...Edit) Record {
 	t.Helper()
 	entry, err := json.Marshal(Entry{Seq: 3, Revision: 7, Reason: reason, Edits: edits})
 	if err != nil {

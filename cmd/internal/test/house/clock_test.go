@@ -13,7 +13,7 @@ var wallReading = regexp.MustCompile(`\bNow\(\)\.UnixNano\(\)`)
 
 // ownClocks are the files that compare such readings with nothing in the state, or start the cluster's clock from one.
 var ownClocks = []string{
-	"cadence/next_tick.go", "breakglass/local_controls.go", "incidents/recorder.go", "membership/bootstrap.go",
+	"timing/next_tick.go", "breakglass/local_controls.go", "incidents/recorder.go", "membership/bootstrap.go",
 	"membership/recovery.go", "notify/send.go", "web/handler_oidc.go", "webtest/fake_node.go",
 }
 
