@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/alerting"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/notify"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
@@ -188,7 +188,7 @@ type Node struct {
 	delegations *delegation.Checker
 	entryPoints *delegation.Watcher
 	notifier    *notify.Notifier
-	alerting    *alerting.Watcher
+	alerting    *alerts.Watcher
 	backups     *datadir.BackupScheduler
 	demand      *traffic.Demand
 	metrics     *metrics.Collector

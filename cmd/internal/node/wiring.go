@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/alerting"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/leader"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/losses"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
@@ -60,10 +60,10 @@ func (n *Node) connect() {
 
 // connectNotifier creates the notifier.
 func (n *Node) connectNotifier() {
-	n.notifier = alerting.NewNotifier(alerting.NotifierDeps{
+	n.notifier = alerts.NewNotifier(alerts.NotifierDeps{
 		Config: n.cfg, Actor: n.actor(), State: n.State, Propose: n.Propose, Secret: n.secret, Yield: n.yield,
 		APICert: n.files.API, Log: n.log, Registry: n.registry,
-		Watcher: func() *alerting.Watcher { return n.alerting },
+		Watcher: func() *alerts.Watcher { return n.alerting },
 	})
 }
 
@@ -204,7 +204,7 @@ func (n *Node) connectStops() {
 
 // connectAlerting creates the component that feeds the notifier. It needs the membership manager from connectCluster.
 func (n *Node) connectAlerting() {
-	n.alerting = &alerting.Watcher{
+	n.alerting = &alerts.Watcher{
 		Notifier: n.notifier, State: n.State, Changed: n.Changed, Initial: n.journal.Initial, Dir: n.dir, Log: n.log,
 		Publisher: n.publisher, Peers: n.peers, Vantage: n.vantage, Leaders: n.leaders,
 		Grace: time.Duration(n.cfg.Cluster.Grace), Members: n.members, Cluster: n.BriefCluster, Logs: n.requests.Logs,

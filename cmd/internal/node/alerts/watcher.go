@@ -1,7 +1,4 @@
-// Package alerting connects the notifier to the cluster. It tells the notifier what its node sees: each new state, the
-// problems that must be polled, and a missing leader. It also saves the open alerts, relays messages for the leader,
-// and forwards operators' requests to it. Start with [NewNotifier] and [Watcher].
-package alerting
+package alerts
 
 import (
 	"bytes"
