@@ -116,9 +116,9 @@ func (s *Sidecar) survey(ctx context.Context, sites api.ServerSites) webserver.S
 	return webserver.Survey{}
 }
 
-// isLocal reports whether a host is an address of this machine.
-func isLocal(host string) bool {
-	addr, _ := netip.ParseAddr(host)
+// isLocal reports whether text is an address of this machine.
+func isLocal(text string) bool {
+	addr, _ := netip.ParseAddr(text)
 	own, _ := host.ReachableAddresses() // without them, it counts as remote
 	return addr.IsLoopback() || slices.ContainsFunc(own, func(a host.Address) bool { return a.IP == addr })
 }
