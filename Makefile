@@ -90,7 +90,7 @@ help: ## list the targets
 
 ##@ Test
 
-# A test states its own tier: see cmd/internal/test/tier. The targets only choose packages and subjects. testrun runs
+# A test states its own tier: see cmd/test/tier. The targets only choose packages and subjects. testrun runs
 # the packages of -nodes one at a time, after the others and with nothing beside them.
 TESTRUN = $(GO) tool testrun
 TEST_FLAGS = $(LAZY_GC) -vet off -timeout 60m
@@ -108,22 +108,22 @@ MODULE = github.com/meridian-gtm/meridian
 
 # The tests of BLACK_BOX start the built program. Those of WITH_NODES start that, nodes in their own process, or other
 # servers.
-BLACK_BOX = $(filter ./cmd/internal/test/%,$(call mentioning,harness\.Main))
+BLACK_BOX = $(filter ./cmd/test/%,$(call mentioning,harness\.Main))
 WITH_NODES = ./raftstore ./dnsserver ./cmd/internal/node $(call mentioning,(harness|peertest)\.[A-Z])
 PROVIDER = ./cmd/terraform-provider-meridian
 
 # run_tests returns the command that tests the given packages. Flags of go test can follow it.
 run_tests = $(TESTRUN) -units '$(filter-out $(WITH_NODES),$1)' -nodes '$(filter $(WITH_NODES),$1)' -- $(TEST_FLAGS)
 
-# black_box is like run_tests, but takes the names of folders in cmd/internal/test.
-black_box = $(TESTRUN) -nodes '$(addprefix ./cmd/internal/test/,$1)' -- $(TEST_FLAGS) -count 1
+# black_box is like run_tests, but takes the names of folders in cmd/test.
+black_box = $(TESTRUN) -nodes '$(addprefix ./cmd/test/,$1)' -- $(TEST_FLAGS) -count 1
 
 # A suite that is run by hand prints all its output, which has measured times. .ci/run only prints failures.
 VERBOSE = $(if $(MERIDIAN_RESULTS),,-v)
 
 # The quick suite does not compile the packages whose tests all need real nodes or other servers, nor the Terraform
 # provider, whose libraries take a minute. Packages start in the order given, so the longest come first.
-QUICK_NODES = ./raftstore ./cmd/internal/test/e2e
+QUICK_NODES = ./raftstore ./cmd/test/e2e
 QUICK_FIRST = ./web ./cmd/internal/node ./probes
 NOT_QUICK = $(addprefix %/test/,bench conformance dnssec faults kubernetes packaging released terraform ttlwindow) $(PROVIDER)
 QUICK = $(QUICK_FIRST) $(filter-out $(QUICK_FIRST) $(QUICK_NODES) $(NOT_QUICK),$(call tested,./...))
@@ -318,43 +318,43 @@ packages-test: bin/tools/nfpm bin/tools/helm ## install, upgrade and remove the 
 
 bench: build ## the cost of an answer, compared with gdnsd, Knot DNS, NSD and PowerDNS where they are installed; draws docs/performance.svg
 	$(GO) test -run '^$$' -bench . -benchmem ./policy/answers/snapshot ./policy/answers/geo ./dnsserver/...
-	MERIDIAN_BENCH=1 MERIDIAN_BENCH_SVG=$(CURDIR)/docs/performance.svg $(GO) test -count 1 -v -run TestBench -timeout 90m -p 1 ./cmd/internal/test/bench ./cmd/internal/node
-	MERIDIAN_BENCH=1 MERIDIAN_BENCH_CORES=2 MERIDIAN_BENCH_PEERS=gdnsd $(GO) test -count 1 -v -run TestBenchServers -timeout 30m ./cmd/internal/test/bench
+	MERIDIAN_BENCH=1 MERIDIAN_BENCH_SVG=$(CURDIR)/docs/performance.svg $(GO) test -count 1 -v -run TestBench -timeout 90m -p 1 ./cmd/test/bench ./cmd/internal/node
+	MERIDIAN_BENCH=1 MERIDIAN_BENCH_CORES=2 MERIDIAN_BENCH_PEERS=gdnsd $(GO) test -count 1 -v -run TestBenchServers -timeout 30m ./cmd/test/bench
 
 bench-everything: ## failovers, drains, plans and more with every feature switched on, at up to 10,000 services (needs nsd)
-	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchEverything -timeout 60m ./cmd/internal/test/bench
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchEverything -timeout 60m ./cmd/test/bench
 
 bench-burst: ## the memory of a node with 10,000 services in 2 GiB, and the time of a drain, during bursts on every route (needs nsd)
-	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBurst -timeout 60m ./cmd/internal/test/bench
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBurst -timeout 60m ./cmd/test/bench
 
 bench-memory: ## five shapes of configuration grown until a node with 1 GiB refuses more, and its peak in a lost region and a restart (needs nsd)
-	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchMemory -timeout 90m ./cmd/internal/test/bench
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchMemory -timeout 90m ./cmd/test/bench
 
 DAYS ?= 365
 bench-age: ## the cost of a start and a write on three nodes, over DAYS of deployments and autoscaling, and what remains in their lists; DAYS=30 takes three minutes
-	MERIDIAN_BENCH_DAYS=$(DAYS) $(GO) test -count 1 -v -run 'TestAge$$' -timeout 0 ./cmd/internal/test/bench
+	MERIDIAN_BENCH_DAYS=$(DAYS) $(GO) test -count 1 -v -run 'TestAge$$' -timeout 0 ./cmd/test/bench
 
 bench-drills: ## the recovery time of an outage drill beside that of the real outage, for three monitors; takes two minutes
-	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchOutageDrills -parallel 3 ./cmd/internal/test/bench
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchOutageDrills -parallel 3 ./cmd/test/bench
 
 bench-edges: ## traffic, CPU, probes, failovers and drains of three voters with 0, 4 and 12 edges, or the numbers in MERIDIAN_BENCH_EDGES (as root, with iproute2); takes five minutes
-	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchEdges -timeout 60m ./cmd/internal/test/bench
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchEdges -timeout 60m ./cmd/test/bench
 
 SOAK ?= 1h
 soak: ## queries, changes and failovers on three nodes for the time in SOAK, after which their resources must have levelled off (needs nsd)
-	MERIDIAN_SOAK=$(SOAK) $(GO) test -count 1 -v -run TestSoak -timeout 0 ./cmd/internal/test/bench
+	MERIDIAN_SOAK=$(SOAK) $(GO) test -count 1 -v -run TestSoak -timeout 0 ./cmd/test/bench
 
 harm: ## failed requests with and without maxFailureRate, confirm and spreads, in 500 simulated worlds; takes eight minutes
-	MERIDIAN_WORLDS=$${MERIDIAN_WORLDS:-320} $(GO) test -count 1 -v -run NoHarm -timeout 60m ./cmd/internal/test/requests
+	MERIDIAN_WORLDS=$${MERIDIAN_WORLDS:-320} $(GO) test -count 1 -v -run NoHarm -timeout 60m ./cmd/test/requests
 
 real-clients: $(if $(NPM),web/ui/node_modules/.installed) ## how long curl, Go, Node.js, Java and Chromium fail after their region does (as root, with nginx, unbound, nftables and two idle cores); takes six minutes
-	MERIDIAN_CLIENTS=$${MERIDIAN_CLIENTS:-1} $(GO) test -count 1 -v -run TestRealClients -timeout 120m ./cmd/internal/test/clients
+	MERIDIAN_CLIENTS=$${MERIDIAN_CLIENTS:-1} $(GO) test -count 1 -v -run TestRealClients -timeout 120m ./cmd/test/clients
 
 brownouts: ## how soon three nodes leave a pool that fails a share of its requests; takes nine minutes
-	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBrownoutTimes -timeout 20m ./cmd/internal/test/bench
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBrownoutTimes -timeout 20m ./cmd/test/bench
 
 oceans: ## failover times, drains on a lossy link and an hour at rest, with nodes and an edge 80 to 280 ms apart (as root, with iproute2); fails on a lost drain, a needless election or a false alarm, and takes over an hour
-	MERIDIAN_OCEANS=$${MERIDIAN_OCEANS:-10} $(GO) test -count 1 -v -run TestOceans -timeout 150m ./cmd/internal/test/faults
+	MERIDIAN_OCEANS=$${MERIDIAN_OCEANS:-10} $(GO) test -count 1 -v -run TestOceans -timeout 150m ./cmd/test/faults
 
 roles: ## how long answers take to follow the primary of a PostgreSQL cluster, over 20 switchovers by Patroni
-	MERIDIAN_ROLES=$${MERIDIAN_ROLES:-20} $(GO) test -count 1 -v -run TestRolesFollowed -timeout 30m ./cmd/internal/test/e2e
+	MERIDIAN_ROLES=$${MERIDIAN_ROLES:-20} $(GO) test -count 1 -v -run TestRolesFollowed -timeout 30m ./cmd/test/e2e

@@ -121,7 +121,7 @@ require (
 )
 
 tool (
-	github.com/meridian-gtm/meridian/cmd/internal/test/internal/testrun
+	github.com/meridian-gtm/meridian/cmd/test/internal/testrun
 	golang.org/x/tools/cmd/deadcode
 	honnef.co/go/tools/cmd/staticcheck
 )

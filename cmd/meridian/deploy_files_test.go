@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
-	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/test/harness"
 )
 
 // parseConfigFlag returns the value of --config in a command line, or an error if the binary would reject the line.

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
-	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/test/harness"
 )
 
 func TestMain(m *testing.M) { harness.Main(m) }

@@ -17,7 +17,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/manual"
-	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/test/harness"
 )
 
 func TestCommandsPage(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/test/harness"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/leader"
-	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
+	"github.com/meridian-gtm/meridian/cmd/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/notification"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
+	"github.com/meridian-gtm/meridian/cmd/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/caches"
 	"github.com/meridian-gtm/meridian/policy/base/feature"

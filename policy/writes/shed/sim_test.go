@@ -111,7 +111,7 @@ func mean(list []float64) (m float64) {
 const simulatedService = `services: [{name: www.example.com, ttl: 60, steer: {nearest: [{pool: us}, {pool: eu}]}}]`
 
 // TestSimulation runs the real controller and steering in a closed loop. Every run is seeded. MERIDIAN_SIM selects the
-// long form, whose figures are in cmd/internal/test/bench/README.md.
+// long form, whose figures are in cmd/test/bench/README.md.
 func TestSimulation(t *testing.T) {
 	seeds := uint64(1)
 	rates := []int{1, 10}

@@ -1,4 +1,4 @@
-// The client that `make real-clients` runs in Node.js and in Chromium. See cmd/internal/test/clients.
+// The client that `make real-clients` runs in Node.js and in Chromium. See cmd/test/clients.
 const url = globalThis.location?.origin ?? process.argv[2]
 
 if (globalThis.process?.argv[3] === 'prepared') {

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
+	"github.com/meridian-gtm/meridian/cmd/test/tier"
 	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/test/tier"
+	"github.com/meridian-gtm/meridian/cmd/test/tier"
 )
 
 // dropEverything makes a connection discard all packets, like a machine that has lost its power.

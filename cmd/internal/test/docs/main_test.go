@@ -1,9 +1,0 @@
-package docs
-
-import (
-	"testing"
-
-	"github.com/meridian-gtm/meridian/cmd/internal/test/harness"
-)
-
-func TestMain(m *testing.M) { harness.Main(m) }
