@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/health"
@@ -130,24 +131,15 @@ func (d *Runner) awaitMove(ctx context.Context, r *policy.Drill, step int) (prob
 			return "", true
 		case len(staying) == 0:
 			return "the outage moved nobody: no clients were sent to " + drill.Abridge(st.Outage) + " when it would have been detected",
-				pause(ctx, 6*assessInterval) // if a real failure moved them, that ends the drill first
+				timing.Sleep(ctx, 6*assessInterval) // if a real failure moved them, that ends the drill first
 		case st.Until-d.Clock() < int64(margin):
 			return fmt.Sprintf("some clients have not moved after %v: %s",
 				time.Duration(d.Clock()-st.StartedAt).Round(time.Second), whyStaying(seen.State, staying, d.env.undetectable(seen.State))), true
 		}
 
-		pause(ctx, drillTick)
+		timing.Sleep(ctx, drillTick)
 	}
 	return "", false
-}
-
-// pause waits for d, and reports whether ctx has lasted.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err() == nil
 }
 
 // checkMajority fails if a real outage of the plan's targets would leave no leader. A drill leaves Raft alone,

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/model/tail"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
@@ -44,7 +45,7 @@ func (d *Runner) awaitTraffic(ctx context.Context, r *policy.Drill, step int) (o
 		}
 
 		d.observeWait(r, step, t.awaited, t.flowingRate())
-		pause(ctx, trafficInterval)
+		timing.Sleep(ctx, trafficInterval)
 	}
 }
 

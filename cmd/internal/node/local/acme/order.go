@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/crypto/acme"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
@@ -170,7 +171,7 @@ func (m *Manager) awaitPropagation(ctx context.Context, zones map[dnszone.Name]b
 			m.node.Log.Warn(warning)
 		}
 		for behind := m.node.Behind(ctx, zone); len(behind) > 0; behind = m.node.Behind(ctx, zone) {
-			if !sleep(ctx, pollInterval) {
+			if !timing.Sleep(ctx, pollInterval) {
 				m.node.Log.Warn("some name servers lack the ACME challenge; trying anyway", "zone", zone, "servers", behind)
 				return
 			}

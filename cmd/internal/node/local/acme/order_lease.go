@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
@@ -79,7 +80,7 @@ func (c *claim) hold(ctx context.Context, work func(context.Context) error) erro
 	defer cancel()
 
 	renewer.Go(func() {
-		for sleep(ctx, change.CertificateLease/3) {
+		for timing.Sleep(ctx, change.CertificateLease/3) {
 			if errors.Is(c.extend(ctx), errClaimTaken) {
 				cancel()
 			}
@@ -95,18 +96,8 @@ func (m *Manager) propose(ctx context.Context, body change.Body) (policy.Outcome
 	c := change.Change{Request: rand.Text(), Actor: "node/" + m.node.Label, Reason: "certificate for " + m.want.Names[0], Body: body}
 	for {
 		outcome, err := m.node.Propose(ctx, c)
-		if apierr.KindOf(err) != apierr.Unavailable || !sleep(ctx, pollInterval) {
+		if apierr.KindOf(err) != apierr.Unavailable || !timing.Sleep(ctx, pollInterval) {
 			return outcome, err
 		}
-	}
-}
-
-// sleep waits for d, and returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }

@@ -178,7 +178,7 @@ func (m *Manager) LoadCertificate(s *policy.State) error {
 // returns when ctx is done.
 func (m *Manager) Run(ctx context.Context) {
 	var until int64 // the stored Until after this node's last attempt
-	for sleep(ctx, pollInterval) {
+	for timing.Sleep(ctx, pollInterval) {
 		s := m.node.State()
 		stored, _ := s.Certificates.Get(m.want.ID)
 		switch err := m.LoadCertificate(s); {

@@ -21,6 +21,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 )
 
 // File is the name of the crash counter in the data directory.
@@ -85,7 +87,7 @@ func (g *Guard) Run(ctx context.Context, clean func() bool) {
 	g.Begin()
 	if until := g.pausedUntil.Load(); until != nil {
 		g.log.Error(g.Err().Error())
-		if sleep(ctx, time.Until(*until)) {
+		if timing.Sleep(ctx, time.Until(*until)) {
 			g.pausedUntil.Store(nil)
 			g.log.Warn("resuming probes and incoming transfers after a crash loop")
 		}
@@ -94,7 +96,7 @@ func (g *Guard) Run(ctx context.Context, clean func() bool) {
 	stable := false
 	if ctx.Err() == nil {
 		close(g.released)
-		stable = sleep(ctx, stableAfter)
+		stable = timing.Sleep(ctx, stableAfter)
 	}
 
 	crashes := g.crashes
@@ -139,14 +141,4 @@ func (g *Guard) Err() error {
 	return fmt.Errorf("crashed %d times in a row soon after starting, so probes, health votes and incoming transfers are paused until %s; "+
 		"look in its log for a panic or an out-of-memory kill, and remove the monitor, pool or secondary zone that causes it",
 		g.crashes, until.UTC().Format("15:04:05Z"))
-}
-
-// sleep waits for d, and returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

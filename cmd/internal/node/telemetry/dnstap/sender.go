@@ -16,6 +16,7 @@ import (
 	framestream "github.com/farsightsec/golang-framestream"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/dnsserver"
 )
 
@@ -60,7 +61,7 @@ func (s *Sender) Run(ctx context.Context) {
 			s.log.Warn("cannot send to the dnstap collector; dropping samples and retrying every second", "error", err)
 		}
 		s.tap.Drain(func(*dnsserver.TapSample) { s.lost.Add(1) })
-		sleep(ctx, retryEvery)
+		timing.Sleep(ctx, retryEvery)
 	}
 }
 
@@ -94,7 +95,7 @@ func (s *Sender) stream(ctx context.Context) error {
 		if last {
 			return stream.Close()
 		}
-		sleep(ctx, min(max(drainEvery, sleepFactor*time.Since(began)), ioTimeout))
+		timing.Sleep(ctx, min(max(drainEvery, sleepFactor*time.Since(began)), ioTimeout))
 	}
 }
 
@@ -118,14 +119,6 @@ func (s *Sender) drain(stream *framestream.Writer) (err error) {
 
 	s.sent.Add(taken)
 	return nil
-}
-
-// sleep waits for d, or until ctx is done.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
 
 var (
