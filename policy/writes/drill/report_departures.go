@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // Controls returns the IDs of the controls that the run created, such as "control/c17".
@@ -122,8 +123,8 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 	}
 
 	for _, dep := range list {
-		v.At.Closed = max(v.At.Closed, nanos(dep.Secondaries.ClosesAt))
-		if at := nanos(dep.CommittedAt); at != 0 && dep.Cause != policy.DepartureIsland && (v.At.Committed == 0 || at < v.At.Committed) {
+		v.At.Closed = max(v.At.Closed, units.Nanos(dep.Secondaries.ClosesAt))
+		if at := units.Nanos(dep.CommittedAt); at != 0 && dep.Cause != policy.DepartureIsland && (v.At.Committed == 0 || at < v.At.Committed) {
 			v.At.Committed = at
 		}
 
@@ -132,9 +133,9 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 			e.Node = n.Node
 			e.Reachable = n.Stopped == ""
 			e.MaxTTL = max(e.MaxTTL, n.MaxTTL)
-			e.Published = max(e.Published, nanos(n.PublishedAt))
-			e.Closes = max(e.Closes, nanos(n.ClosesAt))
-			e.LastNamed = max(e.LastNamed, nanos(n.LastAnswer))
+			e.Published = max(e.Published, units.Nanos(n.PublishedAt))
+			e.Closes = max(e.Closes, units.Nanos(n.ClosesAt))
+			e.LastNamed = max(e.LastNamed, units.Nanos(n.LastAnswer))
 			nodes[n.Node] = e
 			v.At.Published, v.At.Closed = max(v.At.Published, e.Published), max(v.At.Closed, e.Closes)
 		}
@@ -146,7 +147,7 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 		e.Node = o.Node
 		e.Asked += o.Asked
 		e.Answered += o.Answered
-		e.LastSeen = max(e.LastSeen, nanos(o.Named))
+		e.LastSeen = max(e.LastSeen, units.Nanos(o.Named))
 		nodes[o.Node] = e
 	}
 
@@ -194,13 +195,13 @@ func confirmDepartures(list []policy.Departure, d *policy.Departures) (all []pol
 					removed[[2]string{dep.Service, dep.Endpoint}] = true
 				} else if n.Node == node {
 					reached = max(reached, n.Index)
-					decided = max(decided, nanos(dep.DecidedAt))
+					decided = max(decided, units.Nanos(dep.DecidedAt))
 				}
 			}
 		}
 
 		if slices.ContainsFunc(list, func(dep policy.Departure) bool {
-			followed := dep.Index <= reached || (truncated && dep.Cause == policy.DepartureVerdict && nanos(dep.DecidedAt) <= decided)
+			followed := dep.Index <= reached || (truncated && dep.Cause == policy.DepartureVerdict && units.Nanos(dep.DecidedAt) <= decided)
 			return !followed && !caughtUpAlone(&dep, d) && !removed[[2]string{dep.Service, dep.Endpoint}]
 		}) {
 			unconfirmed = append(unconfirmed, node)
@@ -225,14 +226,6 @@ func caughtUpAlone(dep *policy.Departure, d *policy.Departures) bool {
 		late[n.Node] = true
 	}
 	return 2*len(late) < len(d.Asked)
-}
-
-// nanos is like t.UnixNano, but returns 0 for the zero time.
-func nanos(t time.Time) int64 {
-	if t.IsZero() {
-		return 0
-	}
-	return t.UnixNano()
 }
 
 // sameFailure reports whether a removal in island mode belongs to the same failure as dep, and not to an earlier

@@ -24,7 +24,7 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 		}
 
 		list := by[id]
-		if predatesReports(s, nanos(list[0].DecidedAt)) {
+		if predatesReports(s, units.Nanos(list[0].DecidedAt)) {
 			continue
 		}
 
@@ -85,7 +85,7 @@ func promotionsByReport(s *policy.State, departures []policy.Departure) map[stri
 	lowest := map[promotion]uint64{}
 	for _, dep := range departures {
 		if dep.Cause == policy.DeparturePromotion || (dep.Cause == string(policy.Drain) && replacedWhileDrained(s, dep)) {
-			p := promotion{dep.Endpoint, nanos(dep.DecidedAt)}
+			p := promotion{dep.Endpoint, units.Nanos(dep.DecidedAt)}
 			lowest[p] = min(cmp.Or(lowest[p], dep.Index), dep.Index)
 			promoted = append(promoted, dep)
 		}
@@ -93,7 +93,7 @@ func promotionsByReport(s *policy.State, departures []policy.Departure) map[stri
 
 	byReport := map[string][]policy.Departure{}
 	for _, dep := range promoted {
-		dep.Index = lowest[promotion{dep.Endpoint, nanos(dep.DecidedAt)}]
+		dep.Index = lowest[promotion{dep.Endpoint, units.Nanos(dep.DecidedAt)}]
 		id := fmt.Sprintf("p%d", dep.Index)
 		byReport[id] = append(byReport[id], dep)
 	}

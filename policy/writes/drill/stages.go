@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // takesOut reports whether a step has removed targets from the answers.
@@ -31,8 +32,8 @@ func restoredEarly(r *policy.Drill, departures []policy.Departure) bool {
 	}
 
 	return slices.ContainsFunc(departures, func(d policy.Departure) bool {
-		open := func(n policy.NodeDeparture) bool { return nanos(n.ClosesAt) > restored[d.By] }
-		return nanos(d.Secondaries.ClosesAt) > restored[d.By] || slices.ContainsFunc(d.Nodes, open)
+		open := func(n policy.NodeDeparture) bool { return units.Nanos(n.ClosesAt) > restored[d.By] }
+		return units.Nanos(d.Secondaries.ClosesAt) > restored[d.By] || slices.ContainsFunc(d.Nodes, open)
 	})
 }
 

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/tail"
 	"github.com/meridian-gtm/meridian/policy/writes/drill"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -56,7 +56,7 @@ func storedReport(r *api.Report) *policy.EvacuationReport {
 	v := &policy.EvacuationReport{
 		ID: r.Id, Kind: "drill", Drill: r.Drill, Targets: r.Targets, Result: r.Result, Problem: r.Problem,
 		Met: r.Met, Missing: r.Missing, Steps: storedSteps(r.Steps), Tail: storedTail(r),
-		At: policy.EvacuationTimes{Decided: nanos(r.At.Decided), Closed: nanos(r.At.Closed), Restored: nanos(r.At.Restored), Ended: nanos(r.At.Ended)},
+		At: policy.EvacuationTimes{Decided: units.Nanos(r.At.Decided), Closed: units.Nanos(r.At.Closed), Restored: units.Nanos(r.At.Restored), Ended: units.Nanos(r.At.Ended)},
 	}
 	if r.Practice {
 		v.Kind = drill.KindPractice
@@ -80,7 +80,7 @@ func storedSteps(steps []api.DrillStepRun) (list []policy.DrillStepRun) {
 	for _, st := range steps {
 		list = append(list, policy.DrillStepRun{
 			DrillStep: policy.DrillStep{Name: st.Name},
-			Kind:      string(st.Kind), Phase: st.Phase, State: string(st.State), StartedAt: nanos(st.StartedAt), Problem: st.Problem,
+			Kind:      string(st.Kind), Phase: st.Phase, State: string(st.State), StartedAt: units.Nanos(st.StartedAt), Problem: st.Problem,
 		})
 	}
 	return list
@@ -103,12 +103,4 @@ func storedTail(r *api.Report) *tail.Curve {
 		}
 	}
 	return c
-}
-
-// nanos is like t.UnixNano, but returns 0 for the zero time.
-func nanos(t time.Time) int64 {
-	if t.IsZero() {
-		return 0
-	}
-	return t.UnixNano()
 }

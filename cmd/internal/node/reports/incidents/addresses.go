@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/answers/steer"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
@@ -30,7 +31,7 @@ func (t *tracker) surveyAddresses(
 	for _, a := range o.snap.AddressStatuses(pool, &pool.Endpoints[i]) {
 		target := policy.AddressCheckID(m.ID, a.Address)
 		s := &sighting{
-			cause:     cause{Code: assess.Down, Why: a.Cause, Region: m.Region, Since: nanos(a.Since)},
+			cause:     cause{Code: assess.Down, Why: a.Cause, Region: m.Region, Since: units.Nanos(a.Since)},
 			unplanned: m.Drained == "",
 		}
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/history"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -146,7 +147,7 @@ func TestListSaysWhereItIsIncomplete(t *testing.T) {
 			w.Errorf("a search beyond the retention begins at %v", at)
 		}
 
-		w.archive.forgotten = nanos(now.Add(-55 * day))
+		w.archive.forgotten = units.Nanos(now.Add(-55 * day))
 		if at := beginsAt(time.Time{}, now.Add(-60*day)); !at.Equal(now.Add(-55 * day)) {
 			w.Errorf("a search of evicted days begins at %v", at)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/history"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -24,7 +25,7 @@ type stateSpans map[assess.State]spans
 func (r *Recorder) statesOf(service string, within span) (current, behind stateSpans, err error) {
 	found := map[bool]stateSpans{false: {}, true: {}}
 	err = r.states.All(service, func(state string, behind bool, p policy.Period) {
-		s := span{max(within.From, nanos(p.From)), min(within.To, nanos(p.To))}
+		s := span{max(within.From, units.Nanos(p.From)), min(within.To, units.Nanos(p.To))}
 		list := found[behind][assess.State(state)]
 
 		switch last := len(list) - 1; {
@@ -182,7 +183,7 @@ func (r *Recorder) AvailabilityBetween(
 	var copying sync.WaitGroup
 	copying.Go(func() { r.copySegments(ctx, rpc.ConfirmTimeout) })
 
-	all := span{nanos(from), min(nanos(to), nanos(now))}
+	all := span{units.Nanos(from), min(units.Nanos(to), units.Nanos(now))}
 	req := StatesRequest{Service: service, Spans: []span{all}}
 	nodes := append(r.otherNodes(), policy.Member{ID: r.Peers.Self(), Node: r.Node})
 	local := func(context.Context) (statesReply, error) { return r.States("", req), nil }
@@ -210,10 +211,10 @@ func (r *Recorder) AvailabilityBetween(
 
 	st := r.archive.story()
 	t := st.tallyStates(service, records)
-	t.addCost(st, service, max(r.archive.forgottenUpTo(), nanos(now.Add(-history.Retention))-minute))
+	t.addCost(st, service, max(r.archive.forgottenUpTo(), units.Nanos(now.Add(-history.Retention))-minute))
 
 	v.Total = t.render(all)
-	for at := nanos(from.Truncate(day)); at < all.To; at += int64(day) {
+	for at := units.Nanos(from.Truncate(day)); at < all.To; at += int64(day) {
 		v.Days = append(v.Days, t.render(span{max(at, all.From), min(at+int64(day), all.To)}))
 	}
 	return v, nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/history"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -46,7 +47,7 @@ func (r *Recorder) loadRecords() {
 		var old record
 		switch {
 		case json.Unmarshal(data, &old) != nil, old.ID == "":
-		case r.archive.ownHead().Head.Until-nanos(old.Until) > int64(history.Retention):
+		case r.archive.ownHead().Head.Until-units.Nanos(old.Until) > int64(history.Retention):
 			r.logFailure(os.Remove(path))
 		default:
 			r.archive.add(old.segment(r.Node))
@@ -68,7 +69,7 @@ func (r *Recorder) loadEarlier() {
 
 // segment converts a record that a node stored to a sealed segment of periods. It leaves out malformed periods.
 func (old *record) segment(node string) *segment {
-	all := &segment{Name: node + "-" + old.ID, Node: node, Version: nanos(old.Until)}
+	all := &segment{Name: node + "-" + old.ID, Node: node, Version: units.Nanos(old.Until)}
 	add := func(k kind, from, to int64) *period {
 		p := &period{facts: facts{
 			Kind:     k,
@@ -89,7 +90,7 @@ func (old *record) segment(node string) *segment {
 	for _, e := range old.Effects {
 		services = append(services, e.Services)
 		if e.State != assess.StateUp {
-			p := add(kindEffect, nanos(e.Began), nanos(e.Until))
+			p := add(kindEffect, units.Nanos(e.Began), units.Nanos(e.Until))
 			p.effect = e.effect
 			p.Services = e.Services
 			p.Lasted = e.Lasted
@@ -99,11 +100,11 @@ func (old *record) segment(node string) *segment {
 
 	concerned := union(services)
 	for _, c := range old.Causes {
-		p := add(kindFailure, max(nanos(c.Began), nanos(old.Began)), nanos(old.Until))
+		p := add(kindFailure, max(units.Nanos(c.Began), units.Nanos(old.Began)), units.Nanos(old.Until))
 		p.cause = c.cause
 		p.Targets = c.Targets
 		p.Services = concerned
-		p.Since = nanos(c.Began)
+		p.Since = units.Nanos(c.Began)
 	}
 
 	all.Periods = slices.DeleteFunc(all.Periods, isMalformed)

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/history"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
 // These are the calls in which nodes copy each other's history. The protocol calls a segment a page.
@@ -232,7 +233,7 @@ func (r *Recorder) copyStates(ctx context.Context) {
 // knownStates returns the times for which this node's log has states from a node that was up to date.
 func (r *Recorder) knownStates() (spans, error) {
 	var known []span
-	err := r.states.Known(func(p policy.Period) { known = append(known, span{nanos(p.From), nanos(p.To)}) })
+	err := r.states.Known(func(p policy.Period) { known = append(known, span{units.Nanos(p.From), units.Nanos(p.To)}) })
 	return unite(known), err
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/writes/drill"
 )
@@ -193,7 +194,7 @@ func (a *reporter) failoverReport(
 
 	f.Unconfirmed = append(f.Unconfirmed, drill.LaggingSecondaries(departures)...)
 	for i := range departures {
-		f.Transferred = max(f.Transferred, nanos(departures[i].Secondaries.ClosesAt))
+		f.Transferred = max(f.Transferred, units.Nanos(departures[i].Secondaries.ClosesAt))
 	}
 
 	if v, due := f.Report(s, a.now); due {
@@ -217,7 +218,7 @@ func (a *reporter) addNodes(s *policy.State, f *drill.Failover, w *wave, d *poli
 			if o.Node == node && o.Cause == policy.DepartureVerdict && decided[o.Decided] {
 				part.Asked += o.Asked
 				part.Answered += o.Answered
-				part.LastSeen = max(part.LastSeen, nanos(o.Named))
+				part.LastSeen = max(part.LastSeen, units.Nanos(o.Named))
 			}
 		}
 

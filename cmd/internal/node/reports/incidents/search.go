@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/history"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -122,7 +123,7 @@ func (st *story) withID(id string) []*incident {
 	}
 
 	at, _ := time.Parse(idLayout, id) // an ID that is no time gives the zero time
-	began := span{nanos(at), nanos(at) + second}
+	began := span{units.Nanos(at), units.Nanos(at) + second}
 	for _, p := range slices.Concat(st.believed, st.recorded) {
 		// A node that is cut off dates its trouble from when it last heard of a node that was up to date. An ID that it
 		// gave out may therefore fall anywhere in its period.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -165,7 +166,7 @@ func renderServer(failures []*failure) api.IncidentServer {
 			s.Recovered = time.Time{}
 			break
 		}
-		s.Recovered = clockTime(max(nanos(s.Recovered), f.To))
+		s.Recovered = clockTime(max(units.Nanos(s.Recovered), f.To))
 	}
 	return s
 }

@@ -92,13 +92,5 @@ func (set spans) length() (total int64) {
 // clockTime converts a reading of the state's clock to a time in UTC.
 func clockTime(clock int64) time.Time { return time.Unix(0, clock).UTC() }
 
-// nanos is like t.UnixNano, but returns 0 for the zero time.
-func nanos(t time.Time) int64 {
-	if t.IsZero() {
-		return 0
-	}
-	return t.UnixNano()
-}
-
 // earliest returns the earlier of two times. A time of 0 means "none", and is ignored.
 func earliest(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -61,7 +62,7 @@ func withoutMiddle(list []api.IncidentEvent) (short []api.IncidentEvent) {
 	left := others[(len(others)-n+1)/2:][:n]
 	for i, e := range list {
 		if i == left[0] {
-			short = append(short, event(nanos(e.At), "omitted", fmt.Sprintf("%d events are left out", n)))
+			short = append(short, event(units.Nanos(e.At), "omitted", fmt.Sprintf("%d events are left out", n)))
 		} else if _, isLeft := slices.BinarySearch(left, i); !isLeft {
 			short = append(short, e)
 		}
@@ -73,14 +74,16 @@ func withoutMiddle(list []api.IncidentEvent) (short []api.IncidentEvent) {
 // before a recovery, so that the last line of an outage that lasts says so.
 func (a *account) withEnd(s *policy.State, list []api.IncidentEvent) []api.IncidentEvent {
 	unrepaired := a.endedUnrepaired()
-	i := slices.IndexFunc(list, func(e api.IncidentEvent) bool { return nanos(e.At) > a.To && (!unrepaired || e.Kind == "recovery") })
+	i := slices.IndexFunc(list, func(e api.IncidentEvent) bool {
+		return units.Nanos(e.At) > a.To && (!unrepaired || e.Kind == "recovery")
+	})
 	if i < 0 {
 		i = len(list)
 	}
 
 	at, when := a.To, ""
 	if i > 0 {
-		at = max(at, nanos(list[i-1].At))
+		at = max(at, units.Nanos(list[i-1].At))
 	}
 	if at-a.To >= second {
 		when = " at " + a.timeText(a.To)

@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
@@ -166,7 +167,7 @@ func (w *wave) departuresIn(st *story, d *policy.Departures) (list []policy.Depa
 	decided := w.decisions()
 	for _, dep := range d.Items {
 		f := byTarget[dep.Endpoint]
-		at := cmp.Or(nanos(dep.DecidedAt), nanos(dep.PublishedAt))
+		at := cmp.Or(units.Nanos(dep.DecidedAt), units.Nanos(dep.PublishedAt))
 		if f == nil || !isFailover(dep.Cause) {
 			continue
 		}
@@ -188,15 +189,15 @@ func (w *wave) addDepartures(departures []policy.Departure) {
 				p := &period{
 					Services:   []string{dep.Service},
 					Targets:    []string{dep.Endpoint},
-					LastAnswer: nanos(n.LastAnswer),
+					LastAnswer: units.Nanos(n.LastAnswer),
 					node:       n.Node,
 				}
 				p.removal = removal{
 					Reason:    dep.Cause,
 					Index:     n.Index,
-					Decided:   nanos(dep.DecidedAt),
-					Published: nanos(n.PublishedAt),
-					Closes:    nanos(n.ClosesAt),
+					Decided:   units.Nanos(dep.DecidedAt),
+					Published: units.Nanos(n.PublishedAt),
+					Closes:    units.Nanos(n.ClosesAt),
 					TTL:       n.MaxTTL,
 					Late:      true, // so that partOf does not expect this removal of other nodes
 				}
