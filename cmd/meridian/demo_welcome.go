@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/cli"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // demoWelcome is the demo's first output. It fits a terminal of 80 by 24. Scripts read its exports and wait for "ready".
@@ -33,15 +33,15 @@ ready
 // printWelcome prints how to log in and what to try first.
 func (d *demo) printWelcome(token string) {
 	api := "http://" + demoRegions[0].api
-	exports := fmt.Sprintf("  export MERIDIAN_ADDR=%s\n  export MERIDIAN_TOKEN=%s\n", api, cli.ShellQuote(token))
+	exports := fmt.Sprintf("  export MERIDIAN_ADDR=%s\n  export MERIDIAN_TOKEN=%s\n", api, wording.ShellQuote(token))
 	name, dir := executableName()
 	if dir != "" {
-		exports += fmt.Sprintf("  export PATH=%s:\"$PATH\"\n", cli.ShellQuote(dir))
+		exports += fmt.Sprintf("  export PATH=%s:\"$PATH\"\n", wording.ShellQuote(dir))
 	}
 
 	fmt.Fprint(d.out, strings.NewReplacer(
 		"{api}", api, "{token}", token, "{exports}", exports,
-		"{meridian}", cli.ShellQuote(name), "{faults}", demoFaultsAddr, "{dir}", d.dir,
+		"{meridian}", wording.ShellQuote(name), "{faults}", demoFaultsAddr, "{dir}", d.dir,
 	).Replace(demoWelcome))
 }
 

@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/resolver"
 	"github.com/meridian-gtm/meridian/cmd/internal/manual"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
@@ -186,7 +186,7 @@ func warnOfOwner(log *slog.Logger, dir string) {
 
 	log.Warn("this node runs as root, so the owner of its data directory cannot use the files that it writes; "+
 		"repair them before systemd starts the node as that user",
-		"repair", fmt.Sprintf("chown -R %d:%d %s", stat.Uid, stat.Gid, cli.ShellQuote(dir+"/")))
+		"repair", fmt.Sprintf("chown -R %d:%d %s", stat.Uid, stat.Gid, wording.ShellQuote(dir+"/")))
 }
 
 // uiAddress returns the URL at which a browser on this machine reaches the web UI.

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -80,7 +81,7 @@ func printAvailability(out io.Writer, v api.Availability) {
 		fmt.Fprintf(out, "For %s no node was up to date, so that time comes from those that were running.\n", secondsText(t.Unconfirmed))
 	}
 	printMissingRecords(out, v.Missing)
-	fmt.Fprintf(out, "For failures, run: meridian incidents %s. For drains and drills: meridian audit\n", cmdutil.ShellQuote(v.Service))
+	fmt.Fprintf(out, "For failures, run: meridian incidents %s. For drains and drills: meridian audit\n", wording.ShellQuote(v.Service))
 }
 
 // printFailoverCost prints for how long clients were sent to failed servers.

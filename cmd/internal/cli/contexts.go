@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 func contextCommand(g *cmdutil.GlobalFlags) *cobra.Command {
@@ -88,7 +89,7 @@ token is stored in the contexts file.`,
 
 			name := args[0]
 			if _, ok := p.Contexts[name]; ok {
-				return fmt.Errorf("context %q already exists; remove it first: meridian context remove %s", name, cmdutil.ShellQuote(name))
+				return fmt.Errorf("context %q already exists; remove it first: meridian context remove %s", name, wording.ShellQuote(name))
 			}
 			if p.Contexts == nil {
 				p.Contexts = map[string]cmdutil.SavedContext{}

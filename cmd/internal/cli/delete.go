@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -153,7 +154,7 @@ func objectToDelete(ctx context.Context, conn *cmdutil.Connection, cfg *policy.C
 
 	id, err := cmdutil.OnlyNamed(text, objectIDs(ctx, conn, cfg))
 	if (id == "" && conn.HostnameTarget(ctx, text) != "") || cmdutil.AddressTarget(text) != text {
-		return "", fmt.Errorf("to remove a server, run meridian server remove %s", cmdutil.ShellQuote(text))
+		return "", fmt.Errorf("to remove a server, run meridian server remove %s", wording.ShellQuote(text))
 	}
 	return cmp.Or(id, text), err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/model/feed"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -60,7 +61,7 @@ func getLatency(cmd *cobra.Command, g *cmdutil.GlobalFlags, args []string, after
 
 	cmdutil.PrintTable(out, []string{"SUBJECT", "REGION", "MS", "SAMPLES", "SINCE", "UNTIL"}, rows)
 	if all.Next != "" {
-		fmt.Fprintf(out, "Next page: --after %s\n", cmdutil.ShellQuote(all.Next))
+		fmt.Fprintf(out, "Next page: --after %s\n", wording.ShellQuote(all.Next))
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -36,4 +37,4 @@ func errorsText(r *api.LoggedRequests) string {
 }
 
 // forgetCommandLine returns the command that forgets a source.
-func forgetCommandLine(id string) string { return "meridian source forget " + cmdutil.ShellQuote(id) }
+func forgetCommandLine(id string) string { return "meridian source forget " + wording.ShellQuote(id) }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/zonecmd"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -76,7 +77,7 @@ func getRecords(cmd *cobra.Command, g *cmdutil.GlobalFlags, args []string, param
 
 	zonecmd.PrintRecords(out, all.Items)
 	if all.Next != "" {
-		fmt.Fprintf(out, "Next page: --after %s\n", cmdutil.ShellQuote(all.Next))
+		fmt.Fprintf(out, "Next page: --after %s\n", wording.ShellQuote(all.Next))
 	}
 	return nil
 }

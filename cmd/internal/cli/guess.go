@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // A guess is what a command line that Meridian does not have probably means. Exactly one of its fields is set.
@@ -172,7 +172,7 @@ func adviceFor(typed []string, lines, name string) error {
 	if name == "" {
 		lines = placeholder.ReplaceAllString(lines, "$1")
 	} else {
-		lines = placeholder.ReplaceAllLiteralString(lines, cmdutil.ShellQuote(name))
+		lines = placeholder.ReplaceAllLiteralString(lines, wording.ShellQuote(name))
 	}
 
 	return fmt.Errorf("there is no command %q, and nothing was changed; you may mean:\nmeridian %s",

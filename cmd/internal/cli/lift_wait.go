@@ -19,6 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/units"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -389,7 +390,7 @@ func removalAdvice(name string, e *policy.Endpoint) string {
 	default:
 		return fmt.Sprintf("%s is not back in service. To go on without it: meridian delete endpoint/%[1]s", name)
 	}
-	return fmt.Sprintf("Server %s is not back in service. To go on without it, in every service: meridian server remove %s", host, cmdutil.ShellQuote(host))
+	return fmt.Sprintf("Server %s is not back in service. To go on without it, in every service: meridian server remove %s", host, wording.ShellQuote(host))
 }
 
 // summary describes a target that is ready, and what is not known about it.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -60,7 +61,7 @@ Other servers recover automatically. To end a drain, use meridian undrain.`,
 			name := policy.EndpointPath(endpoint)
 			done := fmt.Sprintf("Resumed %s. It returns to service once the nodes agree it is up. Reason: %s", name, reason)
 			return cmdutil.SendWrite(cmd, g, call, done, func(out io.Writer) {
-				fmt.Fprintf(out, "Follow it: meridian get health %s -w\n", cmdutil.ShellQuote(name))
+				fmt.Fprintf(out, "Follow it: meridian get health %s -w\n", wording.ShellQuote(name))
 				cmdutil.PrintNoUndo(out, "to keep it out of service, run meridian drain endpoint/"+name+" --reason TEXT")
 			})
 		},

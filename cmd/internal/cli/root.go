@@ -110,6 +110,3 @@ func eachCommand(c *cobra.Command, visit func(*cobra.Command)) {
 func Confirm(cmd *cobra.Command, yes bool, impact string) error {
 	return cmdutil.Confirm(cmd, yes, impact)
 }
-
-// ShellQuote quotes a word for a shell, if it needs quoting.
-func ShellQuote(word string) string { return cmdutil.ShellQuote(word) }

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localadmin"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // saveContext saves the admin token for the user who ran the command. The cluster works without that, so a failure is
@@ -31,7 +32,7 @@ func (m *machine) saveContext(token string) {
 		m.say("warning: no context was saved: %v\nRun commands as in: %s", err, m.asAdmin("status"))
 	case name != "" && previous != "":
 		m.say("Saved the admin token in your context %s, and switched to it. To go back: meridian context use %s",
-			name, cli.ShellQuote(previous))
+			name, wording.ShellQuote(previous))
 	case name != "":
 		m.say("Saved the admin token in your context %s. Other commands need neither a token nor sudo.", name)
 	}
@@ -71,7 +72,7 @@ func (m *machine) asAdmin(command string) string {
 
 	if path, _ := filepath.Abs(socketPath(m.cfg)); m.file != defaultConfigFile {
 		socket := url.URL{Scheme: "unix", Path: path, OmitHost: true}
-		line += " --addr " + cli.ShellQuote(socket.String())
+		line += " --addr " + wording.ShellQuote(socket.String())
 	}
 	return line
 }

@@ -13,9 +13,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/acme"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // httpsSettings say how the API is served to other machines: with a given certificate, one from ACME, or not at all.
@@ -141,7 +141,7 @@ func checkUnitAccess(file string) error {
 		return fmt.Errorf("the systemd unit cannot read %s; %s", file, copyIt)
 	case permits("-e", file):
 		return fmt.Errorf("the systemd unit cannot read %s; run sudo chgrp meridian %[2]s && sudo chmod g+r %[2]s",
-			file, cli.ShellQuote(target))
+			file, wording.ShellQuote(target))
 	}
 	return fmt.Errorf("the systemd unit cannot enter a directory on the way to %s; %s", file, copyIt)
 }

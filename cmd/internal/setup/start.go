@@ -13,13 +13,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localadmin"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/views/alarm"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 const (
@@ -37,7 +37,7 @@ func hasUnit(ctx context.Context, file string) bool {
 
 // StartCommand returns the shell command that starts the node that file configures.
 func StartCommand(ctx context.Context, file string) string {
-	command := "meridian serve --config " + cli.ShellQuote(file)
+	command := "meridian serve --config " + wording.ShellQuote(file)
 	if hasUnit(ctx, file) {
 		command = "systemctl start meridian"
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -241,7 +242,7 @@ func userPasswordCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 			}
 
 			return cmdutil.SendWrite(cmd, g, call, "User "+args[0]+" has a new password and is logged out everywhere.", func(out io.Writer) {
-				cmdutil.PrintNoUndo(out, "the old password cannot be recovered; set it again with meridian user passwd "+cmdutil.ShellQuote(args[0]))
+				cmdutil.PrintNoUndo(out, "the old password cannot be recovered; set it again with meridian user passwd "+wording.ShellQuote(args[0]))
 			})
 		},
 	}
@@ -278,7 +279,7 @@ func userRemoveCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 				impact: userLogoutImpact(args[0], "loses access"),
 				done:   "Removed user " + args[0] + ".",
 				undo: func(out io.Writer) {
-					cmdutil.PrintNoUndo(out, "create the user again with meridian user add "+cmdutil.ShellQuote(args[0])+" --role ROLE")
+					cmdutil.PrintNoUndo(out, "create the user again with meridian user add "+wording.ShellQuote(args[0])+" --role ROLE")
 				},
 			})
 		},

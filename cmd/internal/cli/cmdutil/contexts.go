@@ -16,6 +16,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // A SavedContext holds a cluster's API addresses, its CA and the source of its token.
@@ -110,7 +111,7 @@ func CheckTokenFileMode(file string) error {
 		return err
 	}
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
-		return fmt.Errorf("%s contains a token and is readable by other users (mode %04o); run chmod 600 %s", file, mode, ShellQuote(file))
+		return fmt.Errorf("%s contains a token and is readable by other users (mode %04o); run chmod 600 %s", file, mode, wording.ShellQuote(file))
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // OrDash returns s, or "-" if s is empty, for a table cell.
@@ -45,9 +44,6 @@ func TruncateLine(line string, width int) string {
 	}
 	return line
 }
-
-// ShellQuote quotes a word for a shell, if it needs quoting.
-func ShellQuote(word string) string { return wording.ShellQuote(word) }
 
 // FormatPercent formats a share between 0 and 1 as a rounded percentage.
 func FormatPercent(share float64) string {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // A Login manages the saved session for the cluster that the flags, environment and context select.
@@ -108,7 +110,7 @@ func (l *Login) Advice() string {
 	case s.saved.hasToken():
 		return "Until meridian logout, commands use the session instead of the token of context " + s.context + "."
 	case s.context == "" && l.flags.Addr != "":
-		return "Commands use the session only with this address. To make it the default, run: export MERIDIAN_ADDR=" + ShellQuote(s.addr)
+		return "Commands use the session only with this address. To make it the default, run: export MERIDIAN_ADDR=" + wording.ShellQuote(s.addr)
 	}
 	return ""
 }

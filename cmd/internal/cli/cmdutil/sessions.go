@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // A savedSession is what meridian login keeps for one cluster.
@@ -99,9 +100,9 @@ func SessionsHint() string {
 	var flags []string
 	for _, v := range list {
 		if v.Context != "" {
-			flags = append(flags, "--context "+ShellQuote(v.Context))
+			flags = append(flags, "--context "+wording.ShellQuote(v.Context))
 		} else {
-			flags = append(flags, "--addr "+ShellQuote(v.Addr))
+			flags = append(flags, "--addr "+wording.ShellQuote(v.Addr))
 		}
 	}
 	return "You have a session elsewhere. To select it, add " + strings.Join(flags, " or ")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localadmin"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // connectionSettings holds the resolved address, token and CA file for API calls.
@@ -117,7 +118,7 @@ func (g *GlobalFlags) resolveSettings() (connectionSettings, error) {
 func (s *connectionSettings) missingToken() error {
 	if underSudo() && s.context != "" && !s.saved.hasToken() {
 		return fmt.Errorf("no API token: context %s has none, and sudo meridian never uses a session; on a node, add --addr %s",
-			s.context, ShellQuote(localNodeAddr()))
+			s.context, wording.ShellQuote(localNodeAddr()))
 	}
 
 	return errors.New("no API token: run meridian login, set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.tokenHint + "\n" +

@@ -6,13 +6,15 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // PrintUndo prints the command line that reverses a change.
 func PrintUndo(w io.Writer, words ...string) {
 	quoted := make([]string, len(words))
 	for i, word := range words {
-		quoted[i] = ShellQuote(word)
+		quoted[i] = wording.ShellQuote(word)
 	}
 	fmt.Fprintf(w, "Undo: meridian %s\n", strings.Join(quoted, " "))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/logfeed"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/webserver"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // complete asks for and finds the settings that are missing, and validates the result.
@@ -193,7 +194,7 @@ func (s *setup) findLogs(ctx context.Context, web webserver.Found) {
 func severalServersError(found []webserver.Found) error {
 	var choices strings.Builder
 	for _, f := range found {
-		fmt.Fprintf(&choices, "\n--web-server %s --web-server-config %s", f.Kind, cmdutil.ShellQuote(f.Config))
+		fmt.Fprintf(&choices, "\n--web-server %s --web-server-config %s", f.Kind, wording.ShellQuote(f.Config))
 	}
 	return fmt.Errorf("this machine has several web servers; choose the one that clients connect to, or --web-server none:%s", &choices)
 }

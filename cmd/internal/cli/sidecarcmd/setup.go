@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar/webserver"
 	"github.com/meridian-gtm/meridian/policy/model/feed"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
 // setupCommand returns meridian sidecar setup.
@@ -187,7 +188,7 @@ func (s *setup) showOtherLogs(ctx context.Context) {
 
 	var flags strings.Builder
 	for _, log := range slices.Concat(s.Logs, others) {
-		flags.WriteString(" --log " + cmdutil.ShellQuote(log))
+		flags.WriteString(" --log " + wording.ShellQuote(log))
 	}
 	s.say("%s also writes %s. If the followed logs lack those requests, run this again with:%s", s.WebServer, strings.Join(others, ", "), &flags)
 }
@@ -232,7 +233,7 @@ func (s *setup) start(ctx context.Context) (running bool, _ error) {
 	if !hasUnit(ctx, s.file) {
 		command := "meridian sidecar"
 		if s.file != defaultFile {
-			command += " --config " + cmdutil.ShellQuote(s.file)
+			command += " --config " + wording.ShellQuote(s.file)
 		}
 		s.say("No systemd unit runs this sidecar. Start or restart it yourself, and keep it running:\n\n  %s", command)
 		return false, nil

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/units"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -154,7 +155,7 @@ func validateRData(typ string, texts []string) error {
 		if _, err := zonefile.ParseValue(t, text); err != nil {
 			joined := strings.Join(texts, " ")
 			if _, whole := zonefile.ParseValue(t, joined); whole == nil && len(texts) > 1 {
-				return fmt.Errorf("%w\nEach record is one argument: did you mean %s?", err, cmdutil.ShellQuote(joined))
+				return fmt.Errorf("%w\nEach record is one argument: did you mean %s?", err, wording.ShellQuote(joined))
 			}
 			return err
 		}

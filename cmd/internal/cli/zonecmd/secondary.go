@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/model/secrets"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -115,7 +116,7 @@ func (w *secondaryWrite) awaitTransfer() error {
 		return nil
 	}
 
-	return fmt.Errorf("the transfer is still running after %v; follow it with meridian zone secondary status %s", w.timeout, cmdutil.ShellQuote(w.zone))
+	return fmt.Errorf("the transfer is still running after %v; follow it with meridian zone secondary status %s", w.timeout, wording.ShellQuote(w.zone))
 }
 
 // secondaryFlags holds the settings of a secondary zone, as given on the command line.

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -94,11 +95,11 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 	if len(z.Awaiting) > 0 {
 		fmt.Fprintf(w, "Held for approval, because they would take names from other zones: %s\n", awaitingMembersText(z))
 		fmt.Fprintf(w, "Delegate each, or run: meridian zone secondary approve %s --member ZONE\n",
-			cmdutil.ShellQuote(z.Name))
+			wording.ShellQuote(z.Name))
 	}
 	if z.Hold != "" {
 		fmt.Fprintf(w, "The catalog needs approval, because %s.\nStill served: %s\n", z.Hold, cmdutil.ShortList(z.Held))
-		fmt.Fprintf(w, "Fix the catalog, or run: meridian zone secondary approve %s\n", cmdutil.ShellQuote(z.Name))
+		fmt.Fprintf(w, "Fix the catalog, or run: meridian zone secondary approve %s\n", wording.ShellQuote(z.Name))
 	}
 }
 

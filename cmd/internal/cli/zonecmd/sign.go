@@ -12,6 +12,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy/base/units"
+	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -146,7 +147,7 @@ func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.C
 	status.Warnings = slices.DeleteFunc(status.Warnings, func(text string) bool { return slices.Contains(result.Warnings, text) })
 	printSigningState(out, status)
 	w.g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
-	fmt.Fprintf(out, "Follow it: meridian zone status %s\n", cmdutil.ShellQuote(status.Zone))
+	fmt.Fprintf(out, "Follow it: meridian zone status %s\n", wording.ShellQuote(status.Zone))
 	return nil
 }
 
