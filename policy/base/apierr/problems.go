@@ -57,8 +57,8 @@ func (c *collection) run(check func(p *Problems)) (found Problems) {
 	return found
 }
 
-// shorten removes the middle of a text that is longer than maxProblemText.
-func shorten(text string) string {
+// elideMiddle removes the middle of a text that is longer than maxProblemText.
+func elideMiddle(text string) string {
 	if len(text) <= maxProblemText {
 		return text
 	}
@@ -79,7 +79,7 @@ func (p *Problems) Append(problem Problem) {
 		if len(problem.Message) > maxProblemText { // the sentence would hold on to the whole text
 			problem.Sentence = nil
 		}
-		problem.Pointer, problem.Message = shorten(problem.Pointer), shorten(problem.Message)
+		problem.Pointer, problem.Message = elideMiddle(problem.Pointer), elideMiddle(problem.Message)
 	}
 	*p = append(*p, problem)
 }

@@ -2,8 +2,8 @@ package auditlog
 
 import (
 	"encoding/json"
-	"strings"
 
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/base/statehash"
 )
 
@@ -28,7 +28,8 @@ func (k Keeper) Append(records *Table, last *Head, revision uint64, e Entry) *He
 			return &head
 		}
 		head.Refused++
-		e.Refused, e.Note = clipRefusal(e.Refused), clipRefusal(e.Note)
+		e.Refused = message.Truncate(e.Refused, MaxRefusalSize)
+		e.Note = message.Truncate(e.Note, MaxRefusalSize)
 	}
 
 	e.Missed, head.Missed = head.Missed, 0
@@ -67,14 +68,6 @@ func (k Keeper) Append(records *Table, last *Head, revision uint64, e Entry) *He
 		head.Since = e.Revision // earlier revisions can no longer be restored
 	}
 	return &head
-}
-
-// clipRefusal truncates an explanation to MaxRefusalSize bytes.
-func clipRefusal(text string) string {
-	if len(text) > MaxRefusalSize {
-		return strings.ToValidUTF8(text[:MaxRefusalSize], "") + "…"
-	}
-	return text
 }
 
 // StateHash returns an audit record's contribution to the state hash. It is not the hash of the audit chain.

@@ -13,7 +13,6 @@ package drill
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -172,12 +171,7 @@ func explain(s *policy.State, t message.Text) (string, *message.Reason) {
 }
 
 // truncate shortens text to policy.MaxDrillText bytes and an ellipsis.
-func truncate(text string) string {
-	if len(text) > policy.MaxDrillText {
-		return strings.ToValidUTF8(text[:policy.MaxDrillText], "") + "…"
-	}
-	return text
-}
+func truncate(text string) string { return message.Truncate(text, policy.MaxDrillText) }
 
 // enterPhase sets the run's phase, and records the time if the phase changed. A run stays paused while any step is.
 func (rn *runner) enterPhase(phase string) {

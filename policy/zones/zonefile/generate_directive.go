@@ -22,7 +22,7 @@ func (p *parser) generate(name token, args []token) {
 	tally := p.limits.Tally
 	if f == nil && rng.count() > int64(p.limits.Generate-tally.generated) {
 		f = args[0].errorf("$GENERATE %s creates %d records; the limit is %d per file, and earlier lines created %d",
-			shorten(args[0].text), rng.count(), p.limits.Generate, tally.generated)
+			excerpt(args[0].text), rng.count(), p.limits.Generate, tally.generated)
 		if p.generatedBefore > 0 {
 			f.msg += ", counting earlier zones of this request; send the zones in separate requests"
 		}
@@ -129,7 +129,7 @@ func parseRange(t token) (intRange, *diagnostic) {
 		r.step, ok3 = number(step)
 	}
 	if !ok || !ok1 || !ok2 || !ok3 || t.quoted || r.step < 1 || r.start > r.stop {
-		return r, t.errorf("bad $GENERATE range %q: start-stop or start-stop/step is needed, start no larger than stop, all up to 2147483647", shorten(t.text))
+		return r, t.errorf("bad $GENERATE range %q: start-stop or start-stop/step is needed, start no larger than stop, all up to 2147483647", excerpt(t.text))
 	}
 
 	return r, nil
@@ -170,7 +170,7 @@ func parseTemplate(t token) (template, *diagnostic) {
 				body, _, closed := strings.Cut(t.text[i+2:], "}")
 				var ok bool
 				if v, ok = parseModifier(body); !ok || !closed {
-					return out, t.errorf("bad $GENERATE modifier %q: ${offset,width,base} is needed, width up to 255, base one of d o x X n N", shorten(t.text[i:]))
+					return out, t.errorf("bad $GENERATE modifier %q: ${offset,width,base} is needed, width up to 255, base one of d o x X n N", excerpt(t.text[i:]))
 				}
 				i += len(body) + 2
 			}

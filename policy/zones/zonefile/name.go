@@ -56,7 +56,7 @@ func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 		case n == 0:
 			return nil, fmt.Errorf("name %q has an empty label", text)
 		case n > 63:
-			return nil, fmt.Errorf("name %q has a label of %d bytes; the limit is 63", shorten(text), n)
+			return nil, fmt.Errorf("name %q has a label of %d bytes; the limit is 63", excerpt(text), n)
 		default:
 			dst[start] = byte(n)
 		}
@@ -72,7 +72,7 @@ func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 	}
 
 	if n := len(dst) - base; n > dnszone.MaxNameLength {
-		return nil, fmt.Errorf("name %q is %d bytes long with its origin; the limit is %d", shorten(text), n, dnszone.MaxNameLength)
+		return nil, fmt.Errorf("name %q is %d bytes long with its origin; the limit is %d", excerpt(text), n, dnszone.MaxNameLength)
 	}
 	return dst, nil
 }
@@ -133,8 +133,9 @@ func orDefault(s, instead string) string {
 	return s
 }
 
-// shorten truncates s to 80 bytes, to keep messages readable.
-func shorten(s string) string {
+// excerpt truncates s to 80 bytes, to keep messages readable. It cuts elsewhere than message.Truncate, and must go on
+// doing so, because refusals are hashed at the oldest feature levels.
+func excerpt(s string) string {
 	if len(s) <= 80 {
 		return s
 	}

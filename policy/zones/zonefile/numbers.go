@@ -13,7 +13,7 @@ import (
 func parseSeconds(text string) (uint32, error) {
 	if v, err := strconv.ParseUint(text, 10, 64); err == nil {
 		if v > math.MaxUint32 {
-			return 0, fmt.Errorf("%s is over %d", shorten(text), uint32(math.MaxUint32))
+			return 0, fmt.Errorf("%s is over %d", excerpt(text), uint32(math.MaxUint32))
 		}
 		return uint32(v), nil
 	}
@@ -28,7 +28,7 @@ func parseSeconds(text string) (uint32, error) {
 		} else {
 			unit, ok := units[c|0x20]
 			if !ok || !digits {
-				return 0, fmt.Errorf("%q is not a number of seconds; write 3600 or 1h30m", shorten(text))
+				return 0, fmt.Errorf("%q is not a number of seconds; write 3600 or 1h30m", excerpt(text))
 			}
 
 			sum += n * unit
@@ -37,12 +37,12 @@ func parseSeconds(text string) (uint32, error) {
 		}
 
 		if sum > math.MaxUint32 || n > math.MaxUint32 {
-			return 0, fmt.Errorf("%s is over %d seconds", shorten(text), uint32(math.MaxUint32))
+			return 0, fmt.Errorf("%s is over %d seconds", excerpt(text), uint32(math.MaxUint32))
 		}
 	}
 
 	if digits || text == "" {
-		return 0, fmt.Errorf("%q ends in a number without its unit", shorten(text))
+		return 0, fmt.Errorf("%q ends in a number without its unit", excerpt(text))
 	}
 	return uint32(sum), nil
 }
@@ -68,7 +68,7 @@ func ttlInRange(v uint32) error {
 func parseUint16(text, what string) (uint16, error) {
 	v, err := strconv.ParseUint(text, 10, 16)
 	if err != nil {
-		return 0, fmt.Errorf("bad %s %q: a number from 0 to 65535 is needed", what, shorten(text))
+		return 0, fmt.Errorf("bad %s %q: a number from 0 to 65535 is needed", what, excerpt(text))
 	}
 	return uint16(v), nil
 }

@@ -129,7 +129,7 @@ func (p *parser) directive(e entry) {
 	case word == "$GENERATE":
 		p.generate(name, args)
 	case word != "$ORIGIN" && word != "$TTL":
-		p.fail(name.errorf("unknown directive %s; use $ORIGIN, $TTL or $GENERATE", shorten(name.text)))
+		p.fail(name.errorf("unknown directive %s; use $ORIGIN, $TTL or $GENERATE", excerpt(name.text)))
 	case len(args) != 1:
 		p.fail(name.errorf("%s needs one value, and has %d", word, len(args)))
 	case word == "$ORIGIN":
@@ -181,7 +181,7 @@ func (p *parser) parseOwner(t token) (dnszone.Name, *diagnostic) {
 		return "", t.errorf("an owner name must not be quoted")
 	}
 	if before, ok := strings.CutSuffix(t.text, ".@"); ok && !strings.HasSuffix(before, `\`) {
-		p.warn(t.errorf("%s is read as %s: @ means the origin only when used on its own", shorten(t.text), shorten(before)))
+		p.warn(t.errorf("%s is read as %s: @ means the origin only when used on its own", excerpt(t.text), excerpt(before)))
 		t.text = before
 	}
 
@@ -282,7 +282,7 @@ func parseHeader(tokens []token) (recordHeader, *diagnostic) {
 		switch {
 		case isDigit(t.text[0]):
 			if h.ttl != nil {
-				return h, t.errorf("the record has two TTLs, %d and %s", *h.ttl, shorten(t.text))
+				return h, t.errorf("the record has two TTLs, %d and %s", *h.ttl, excerpt(t.text))
 			}
 			ttl, err := parseTTL(t.text)
 			if err != nil {
@@ -295,7 +295,7 @@ func parseHeader(tokens []token) (recordHeader, *diagnostic) {
 			}
 			class = true
 		case upper == "CH" || upper == "HS" || upper == "CS" || upper == "NONE" || strings.HasPrefix(upper, "CLASS"):
-			return h, t.errorf("class %s is not served; only IN is", shorten(t.text))
+			return h, t.errorf("class %s is not served; only IN is", excerpt(t.text))
 		default:
 			typ, err := ParseType(t.text)
 			if err == nil {

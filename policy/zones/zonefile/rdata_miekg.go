@@ -108,5 +108,5 @@ func miekgDiagnostic(typ uint16, err error, tokens []token, starts []int, line i
 
 	msg = strings.TrimPrefix(msg[:at], "dns: ")
 	msg = strings.TrimSuffix(msg, `: "\n"`)
-	return tokens[k].errorf("bad %s record: %s", TypeString(typ), shorten(msg))
+	return tokens[k].errorf("bad %s record: %s", TypeString(typ), excerpt(msg))
 }

@@ -34,13 +34,13 @@ func normalizeFields(typ uint16, tokens []token) ([]token, *diagnostic) {
 		markQuoted(tokens, 2, 5)
 	case dns.TypeIPSECKEY:
 		if len(tokens) > 1 && !slices.Contains([]string{"0", "1", "2", "3"}, tokens[1].text) {
-			return nil, tokens[1].errorf("bad gateway type %q: 0 to 3 exist (RFC 4025 section 2.3)", shorten(tokens[1].text))
+			return nil, tokens[1].errorf("bad gateway type %q: 0 to 3 exist (RFC 4025 section 2.3)", excerpt(tokens[1].text))
 		}
 	case dns.TypeNID, dns.TypeL64:
 		if len(tokens) > 1 {
 			text, ok := padGroups(tokens[1].text)
 			if !ok {
-				return nil, tokens[1].errorf("bad locator %q: four groups of up to four hex digits are needed, like 2001:db8:1140:1000", shorten(tokens[1].text))
+				return nil, tokens[1].errorf("bad locator %q: four groups of up to four hex digits are needed, like 2001:db8:1140:1000", excerpt(tokens[1].text))
 			}
 			tokens[1].text = text
 		}
@@ -168,7 +168,7 @@ func extractSVCBParams(typ uint16, tokens []token) ([]token, []*dns.SVCBLocal, *
 		if i+1 < len(tokens) && tokens[i+1].glued {
 			i++
 			if !valued || value != "" || !tokens[i].quoted {
-				return nil, nil, t.errorf("bad parameter %s: key=value or key=\"value\" is needed", shorten(t.text))
+				return nil, nil, t.errorf("bad parameter %s: key=value or key=\"value\" is needed", excerpt(t.text))
 			}
 			value = tokens[i].text
 		}

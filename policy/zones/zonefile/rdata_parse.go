@@ -128,7 +128,7 @@ func (e *fieldEncoder) addr(v4 bool) {
 		if v4 {
 			want = "IPv4 address like 192.0.2.1"
 		}
-		e.err = t.errorf("bad address %q: the %s record needs an %s", shorten(t.text), TypeString(e.typ), want)
+		e.err = t.errorf("bad address %q: the %s record needs an %s", excerpt(t.text), TypeString(e.typ), want)
 		return
 	}
 	e.out = append(e.out, a.AsSlice()...)
@@ -159,7 +159,7 @@ func (e *fieldEncoder) soa() {
 	if t, ok := e.word("serial"); ok {
 		v, err := strconv.ParseUint(t.text, 10, 32)
 		if err != nil {
-			err = fmt.Errorf("bad serial %q: a number from 0 to 4294967295 is needed", shorten(t.text))
+			err = fmt.Errorf("bad serial %q: a number from 0 to 4294967295 is needed", excerpt(t.text))
 		}
 		e.check(t, err)
 		e.out = binary.BigEndian.AppendUint32(e.out, uint32(v))
@@ -230,7 +230,7 @@ func (e *fieldEncoder) caa() {
 	if t, ok := e.word("flags"); ok {
 		v, err := strconv.ParseUint(t.text, 10, 8)
 		if err != nil {
-			err = fmt.Errorf("bad flags %q: a number from 0 to 255 is needed", shorten(t.text))
+			err = fmt.Errorf("bad flags %q: a number from 0 to 255 is needed", excerpt(t.text))
 		}
 		e.check(t, err)
 		e.out = append(e.out, byte(v))
@@ -243,7 +243,7 @@ func (e *fieldEncoder) caa() {
 
 	if t, ok := e.word("tag"); ok {
 		if !validCAATag([]byte(t.text)) {
-			e.err = t.errorf("bad tag %q: 1 to 255 letters and digits are needed", shorten(t.text))
+			e.err = t.errorf("bad tag %q: 1 to 255 letters and digits are needed", excerpt(t.text))
 			return
 		}
 		e.out = append(append(e.out, byte(len(t.text))), t.text...)
@@ -268,7 +268,7 @@ func (e *fieldEncoder) done() ([]byte, *diagnostic) {
 		return nil, e.err
 	case e.at < len(e.tokens):
 		t := e.tokens[e.at]
-		return nil, t.errorf("unexpected %q after the data of the %s record", shorten(t.text), TypeString(e.typ))
+		return nil, t.errorf("unexpected %q after the data of the %s record", excerpt(t.text), TypeString(e.typ))
 	case len(e.out) > dnszone.MaxRDataLength:
 		return nil, e.tokens[0].errorf("the data is %d bytes long; the limit is %d", len(e.out), dnszone.MaxRDataLength)
 	}
@@ -289,7 +289,7 @@ func encodeGeneric(typ uint16, tokens []token) ([]byte, *diagnostic) {
 	var digits strings.Builder
 	for _, t := range tokens[2:] {
 		if i := strings.IndexFunc(t.text, func(r rune) bool { return !strings.ContainsRune("0123456789abcdefABCDEF", r) }); i >= 0 || t.quoted {
-			return nil, t.errorf("%q is not hex", shorten(t.text))
+			return nil, t.errorf("%q is not hex", excerpt(t.text))
 		}
 		digits.WriteString(t.text)
 	}

@@ -30,9 +30,9 @@ func ParseType(s string) (uint16, error) {
 		if v, err := strconv.ParseUint(digits, 10, 16); err == nil {
 			return uint16(v), nil
 		}
-		return 0, fmt.Errorf("bad record type %q: TYPE0 to TYPE65535 exist", shorten(s))
+		return 0, fmt.Errorf("bad record type %q: TYPE0 to TYPE65535 exist", excerpt(s))
 	}
-	return 0, fmt.Errorf("unknown record type %q; write TYPE and its number for one without a name", shorten(s))
+	return 0, fmt.Errorf("unknown record type %q; write TYPE and its number for one without a name", excerpt(s))
 }
 
 // CheckStorable returns an error if a zone cannot hold records of type t.

@@ -121,9 +121,5 @@ const maxExcerpt = 200
 
 // QuoteExcerpt quotes the start of some text from outside, for a message.
 func QuoteExcerpt(text string) string {
-	text = strings.TrimSpace(text)
-	if len(text) > maxExcerpt {
-		text = strings.ToValidUTF8(text[:maxExcerpt], "") + "…"
-	}
-	return fmt.Sprintf("%q", text)
+	return fmt.Sprintf("%q", message.Truncate(strings.TrimSpace(text), maxExcerpt))
 }

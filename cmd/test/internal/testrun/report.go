@@ -16,11 +16,11 @@ func report(results []result, out io.Writer) {
 	reportSkipped(skips, out)
 
 	for _, r := range withOutcome(results, flaky) {
-		fmt.Fprintf(out, "\nFlaky: %s passed when it was repeated alone. Its first output:\n%s", r.name(), shorten(r.Output))
+		fmt.Fprintf(out, "\nFlaky: %s passed when it was repeated alone. Its first output:\n%s", r.name(), elideLines(r.Output))
 	}
 
 	for _, r := range withOutcome(results, failed) {
-		fmt.Fprintf(out, "\nFailed: %s\n%s", r.name(), shorten(r.Output))
+		fmt.Fprintf(out, "\nFailed: %s\n%s", r.name(), elideLines(r.Output))
 	}
 
 	fmt.Fprintln(out)
@@ -119,8 +119,8 @@ func groupBy(results []result, key func(result) string) map[string][]result {
 // keptLines is how many lines are printed from each end of a failure's output.
 const keptLines = 150
 
-// shorten leaves out the middle of a long output, so that one failure does not push the others out of the log.
-func shorten(output string) string {
+// elideLines leaves out the middle of a long output, so that one failure does not push the others out of the log.
+func elideLines(output string) string {
 	lines := slices.Collect(strings.Lines(output))
 	omitted := len(lines) - 2*keptLines
 	if omitted <= 0 {

@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
 // These limits keep a line under 16 KiB, where container runtimes split it.
@@ -171,9 +172,5 @@ func clip(text string, limit int) string {
 		}
 		return r
 	}, text)
-
-	if len(text) > limit {
-		return strings.ToValidUTF8(text[:limit], "") + "…"
-	}
-	return text
+	return message.Truncate(text, limit)
 }

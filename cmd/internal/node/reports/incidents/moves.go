@@ -40,10 +40,10 @@ func (a *account) mainMoves() []api.IncidentMove {
 		}
 	}
 
-	list := shorten(a.moved(effects...))
+	list := firstListed(a.moved(effects...))
 	for i, m := range list {
 		services := union(byRoute[routeOf(m)])
-		list[i].Services = shorten(services)
+		list[i].Services = firstListed(services)
 		list[i].ServiceCount = len(services)
 	}
 	return list

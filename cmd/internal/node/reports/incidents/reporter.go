@@ -88,7 +88,7 @@ func (a *reporter) awaitsPromotion(end int64) bool {
 // outageReport returns the report of an outage in which no endpoint left the answers. That happens if nothing else
 // works, because failed endpoints are then served as a last resort.
 func (a *reporter) outageReport(end int64) *policy.EvacuationReport {
-	v := &policy.EvacuationReport{Kind: "failover", Result: "recovered", Targets: shorten(placesOf(a.causes))}
+	v := &policy.EvacuationReport{Kind: "failover", Result: "recovered", Targets: firstListed(placesOf(a.causes))}
 	if len(v.Targets) == 0 {
 		v.Targets = []string{"service/" + a.unreported[0].Services[0]}
 	}
@@ -232,7 +232,7 @@ func (a *reporter) addNodes(s *policy.State, f *drill.Failover, w *wave, d *poli
 // explain returns a report with the incident's ID, title and summary, and its unreported outages.
 func (a *reporter) explain(v policy.EvacuationReport) policy.EvacuationReport {
 	add := drill.Account{Title: cmp.Or(a.later, a.account).title(), Incidents: []string{a.id}, Summary: a.render().Summary}
-	for _, p := range shorten(phasesOf(a.unreported, gatherGap, withoutDetails)) {
+	for _, p := range firstListed(phasesOf(a.unreported, gatherGap, withoutDetails)) {
 		note := policy.DrillNote{At: p.From, Phase: drill.CodeOutage, Text: stateText(p.Services, p.State)}
 		add.Outages = append(add.Outages, note)
 	}

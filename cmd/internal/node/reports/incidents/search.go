@@ -203,11 +203,11 @@ func (r *Recorder) matching(q query) []api.Incident {
 // addDetails adds the servers, the timeline and the moves, which only a request for one incident returns.
 func (a *account) addDetails(v *api.Incident, s *policy.State) {
 	servers := a.servers()
-	v.Servers = shorten(servers)
+	v.Servers = firstListed(servers)
 	v.ServerCount = len(servers)
 
 	machines := a.machines()
-	v.Machines = shorten(machines)
+	v.Machines = firstListed(machines)
 	v.MachineCount = len(machines)
 
 	v.Timeline = a.timeline(s)

@@ -30,9 +30,9 @@ func (a *account) render() api.Incident {
 		Notes:        a.notes(),
 		Began:        clockTime(a.From),
 		Duration:     seconds(a.elapsed(a.span).length()),
-		Services:     shorten(services),
+		Services:     firstListed(services),
 		ServiceCount: len(services),
-		Targets:      shorten(placesOf(a.causes)),
+		Targets:      firstListed(placesOf(a.causes)),
 	}
 
 	v.Node = cmp.Or(v.Nodes...)
@@ -60,7 +60,7 @@ func (a *account) renderEffects() (list []api.IncidentEffect) {
 			Began:        clockTime(s.From),
 			Until:        clockTime(s.To),
 			Duration:     seconds(cmp.Or(p.Lasted, s.length())),
-			Services:     shorten(p.Services),
+			Services:     firstListed(p.Services),
 			ServiceCount: len(p.Services),
 			Moves:        a.moved(&p.period),
 		})
@@ -68,8 +68,8 @@ func (a *account) renderEffects() (list []api.IncidentEffect) {
 	return list
 }
 
-// shorten returns a copy of the first maxListed items. It never returns nil, which JSON would encode as null.
-func shorten[T any](list []T) []T { return append([]T{}, list[:min(len(list), maxListed)]...) }
+// firstListed returns a copy of the first maxListed items. It never returns nil, which JSON would encode as null.
+func firstListed[T any](list []T) []T { return append([]T{}, list[:min(len(list), maxListed)]...) }
 
 // stayedUp returns the services that the failures concerned, but whose clients stayed in their pools. It leaves out
 // services that another incident was already affecting when this one began.
