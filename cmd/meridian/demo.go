@@ -24,6 +24,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/manual"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
+	"github.com/meridian-gtm/meridian/cmd/internal/serve"
 )
 
 //go:embed demo_zone.txt
@@ -80,7 +81,7 @@ To change how a region's server behaves, run curl -X POST http://127.0.0.1:8090/
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 			defer stop()
 
-			log, err := newLogger(demoLog{cmd.ErrOrStderr(), ctx.Done()}, level)
+			log, err := serve.NewLogger(demoLog{cmd.ErrOrStderr(), ctx.Done()}, level)
 			if err != nil {
 				return err
 			}

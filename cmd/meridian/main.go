@@ -4,9 +4,8 @@
 
 // Command meridian runs a node or probe agent, the three-region demo, and the client commands for operators.
 //
-// This package holds only the parts that belong to the process: flags, signals, inherited sockets, systemd
-// notifications and memory limits. It knows nothing about DNS serving, Raft or the API's routes, which are behind the
-// packages node and client. Start with serve.go. Tests that run the built binary are under test/.
+// This package only joins the commands of cmd/internal into one tree, and knows the version. Tests that run the built
+// program are in cmd/test.
 package main
 
 import (
@@ -16,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/serve"
 	"github.com/meridian-gtm/meridian/cmd/internal/setup"
 )
 
@@ -28,5 +28,5 @@ func main() {
 func rootCommand() *cobra.Command {
 	version, commit := buildVersion()
 	return cli.Command(version, commit, setup.InitCommand(), setup.JoinCommand(), setup.ScheduleBackupsCommand(),
-		serveCommand(), recoverCommand(), demoCommand(), exportManualCommand())
+		serve.Command(version, ownManual()), serve.RecoverCommand(), demoCommand(), exportManualCommand())
 }

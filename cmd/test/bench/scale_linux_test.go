@@ -20,7 +20,7 @@ import (
 
 const scaleZone = "$ORIGIN example.com.\n$TTL 300\n@ SOA ns1 hostmaster 1 3600 600 86400 60\n@ NS ns1\nns1 A 192.0.2.1\n"
 
-// heapReleaseDelay is three times heapCheckInterval in cmd/meridian: long enough for an idle node to release its garbage.
+// heapReleaseDelay is three times heapCheckInterval in package serve: long enough for an idle node to release its garbage.
 const heapReleaseDelay = 6 * time.Second
 
 // scaleNode is a single-node cluster whose process is measured from outside.

@@ -1,4 +1,4 @@
-package logqueue
+package serve
 
 import (
 	"bytes"
@@ -23,15 +23,15 @@ func (l *stuckLog) Write(b []byte) (int, error) {
 func TestBlockedLogDropsAndCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		out := &stuckLog{free: make(chan struct{})}
-		w := New(out)
+		w := newLogQueue(out)
 		fmt.Fprintln(w, "first")
 		synctest.Wait()
 
 		const lineSize = 1 << 10
 		want := new(strings.Builder)
-		for i := range maxBytes/lineSize + 7 {
+		for i := range maxLogBytes/lineSize + 7 {
 			fmt.Fprintf(w, "%*d\n", lineSize-1, i)
-			if i < maxBytes/lineSize {
+			if i < maxLogBytes/lineSize {
 				fmt.Fprintf(want, "%*d\n", lineSize-1, i)
 			}
 		}
@@ -56,7 +56,7 @@ func TestCloseGivesUpOnBlockedLog(t *testing.T) {
 		out := &stuckLog{free: make(chan struct{})}
 		defer close(out.free)
 
-		w := New(out)
+		w := newLogQueue(out)
 		fmt.Fprintln(w, "stopping")
 		w.Close()
 		fmt.Fprintln(w, "the reason")
@@ -67,7 +67,7 @@ func TestFailedWriteCountsAsDropped(t *testing.T) {
 	collector, pipe := io.Pipe()
 	collector.Close()
 
-	w := New(pipe)
+	w := newLogQueue(pipe)
 	fmt.Fprintln(w, "lost")
 	w.Close()
 	if got := w.Dropped(); got != 1 {

@@ -1,4 +1,4 @@
-package logqueue
+package serve
 
 import (
 	"bytes"
@@ -22,7 +22,7 @@ func (d *fullDisk) Write(b []byte) (int, error) {
 
 func TestTornLineDoesNotSpoilTheNext(t *testing.T) {
 	var disk fullDisk
-	w := New(&disk)
+	w := newLogQueue(&disk)
 	w.JSON = true
 
 	log := slog.New(w.Direct())

@@ -1,4 +1,4 @@
-package logqueue
+package serve
 
 import (
 	"fmt"
@@ -8,18 +8,18 @@ import (
 )
 
 // Handler returns a handler that queues the lines from a level up.
-func (w *Writer) Handler(level slog.Level) slog.Handler { return w.format(w, level) }
+func (w *logQueue) Handler(level slog.Level) slog.Handler { return w.format(w, level) }
 
 // Direct returns a handler that bypasses the queue. It drops nothing, but waits for the output and returns its error.
-func (w *Writer) Direct() slog.Handler { return w.format(w.out, slog.LevelInfo) }
+func (w *logQueue) Direct() slog.Handler { return w.format(w.out, slog.LevelInfo) }
 
 // Messages returns a writer that queues each write as the message of one line.
-func (w *Writer) Messages(level slog.Level) io.Writer {
+func (w *logQueue) Messages(level slog.Level) io.Writer {
 	return slog.NewLogLogger(w.Handler(level), level).Writer()
 }
 
 // format returns a handler that writes lines in w's format to out.
-func (w *Writer) format(out io.Writer, level slog.Level) slog.Handler {
+func (w *logQueue) format(out io.Writer, level slog.Level) slog.Handler {
 	if w.JSON {
 		return slog.NewJSONHandler(out, &slog.HandlerOptions{Level: level, ReplaceAttr: asText})
 	}

@@ -1,6 +1,4 @@
-// Package logqueue keeps a log that cannot be written from holding up the code that logs. Standard error blocks when a
-// container's log collector is unreachable, or when its file is on a frozen disk.
-package logqueue
+package serve
 
 import (
 	"bytes"
@@ -12,12 +10,14 @@ import (
 )
 
 const (
-	maxBytes     = 4 << 20         // of waiting lines; as much again may be on its way out
-	closeTimeout = 2 * time.Second // for the last lines
+	maxLogBytes     = 4 << 20         // of waiting lines; as much again may be on its way out
+	logCloseTimeout = 2 * time.Second // for the last lines
 )
 
-// A Writer passes lines on to another writer in the background, in order. It drops those that do not fit into its queue.
-type Writer struct {
+// A logQueue passes lines on to another writer in the background, in order, and drops those that do not fit. Standard
+// error blocks when a container's log collector is unreachable, or when its file is on a frozen disk, and that must not
+// hold up the code that logs.
+type logQueue struct {
 	JSON bool // selects the format of its handlers; set it before any other use
 
 	out     *lineWriter
@@ -31,13 +31,13 @@ type Writer struct {
 	deadline time.Time     // set by Close
 }
 
-// New returns a Writer that writes to out.
-func New(out io.Writer) *Writer { return &Writer{out: &lineWriter{out: out}} }
+// newLogQueue returns a logQueue that writes to out.
+func newLogQueue(out io.Writer) *logQueue { return &logQueue{out: &lineWriter{out: out}} }
 
 // Write queues a line or drops it. It never fails, and until Close it never waits.
-func (w *Writer) Write(line []byte) (int, error) {
+func (w *logQueue) Write(line []byte) (int, error) {
 	w.mu.Lock()
-	if w.size < maxBytes {
+	if w.size < maxLogBytes {
 		w.lines = append(w.lines, bytes.Clone(line))
 		w.size += len(line)
 	} else {
@@ -56,20 +56,20 @@ func (w *Writer) Write(line []byte) (int, error) {
 }
 
 // Dropped returns how many lines did not fit into the queue, or could not be written.
-func (w *Writer) Dropped() uint64 { return w.dropped.Load() }
+func (w *logQueue) Dropped() uint64 { return w.dropped.Load() }
 
 // Close waits up to two seconds for the queued lines. A process may still have to say why it exits, so later writes are
 // accepted, and wait within the same two seconds.
-func (w *Writer) Close() {
+func (w *logQueue) Close() {
 	w.mu.Lock()
-	w.deadline = time.Now().Add(closeTimeout)
+	w.deadline = time.Now().Add(logCloseTimeout)
 	w.mu.Unlock()
 
 	w.flush()
 }
 
 // flush waits until the queue is empty or the deadline has passed. It does nothing before Close.
-func (w *Writer) flush() {
+func (w *logQueue) flush() {
 	w.mu.Lock()
 	drained, deadline := w.drained, w.deadline
 	w.mu.Unlock()
@@ -85,7 +85,7 @@ func (w *Writer) flush() {
 }
 
 // drain writes lines until the queue is empty, and marks each gap with a line of its own.
-func (w *Writer) drain() {
+func (w *logQueue) drain() {
 	for {
 		lines, gap := w.take()
 		if len(lines) == 0 {
@@ -106,7 +106,7 @@ func (w *Writer) drain() {
 
 // take empties the queue, and returns its lines and the number dropped after them. If there are no lines, the caller
 // must end.
-func (w *Writer) take() (lines [][]byte, gap int) {
+func (w *logQueue) take() (lines [][]byte, gap int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 

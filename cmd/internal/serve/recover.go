@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"fmt"
@@ -13,8 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/setup"
 )
 
-// recoverCommand returns meridian recover, which rebuilds a cluster from one node after the majority is lost.
-func recoverCommand() *cobra.Command {
+// RecoverCommand returns meridian recover, which rebuilds a cluster from one node after the majority is lost.
+func RecoverCommand() *cobra.Command {
 	var file string
 	var yes, dryRun bool
 	c := &cobra.Command{
@@ -43,7 +43,7 @@ addresses in each node's cluster.join and start them. Nothing is lost.`,
 				return err
 			}
 
-			log, err := newLogger(cmd.ErrOrStderr(), "error")
+			log, err := NewLogger(cmd.ErrOrStderr(), "error")
 			if err != nil {
 				return err
 			}

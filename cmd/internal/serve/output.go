@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"fmt"
@@ -14,7 +14,6 @@ import (
 	"google.golang.org/grpc/grpclog"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
-	"github.com/meridian-gtm/meridian/cmd/internal/host/logqueue"
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
 )
 
@@ -33,11 +32,11 @@ func wantsJSON(cfg *node.Config, file string) bool {
 
 // queueOutput makes all of a command's output go through queues, so that no reader can hold up or end the process. It
 // returns the queue of standard error, and a function to call before exiting.
-func queueOutput(root *cobra.Command, asJSON bool) (logs *logqueue.Writer, closeOutput func()) {
+func queueOutput(root *cobra.Command, asJSON bool) (logs *logQueue, closeOutput func()) {
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // unlike Ignore, this is not inherited by other programs
 
-	out := logqueue.New(root.OutOrStdout())
-	logs = logqueue.New(host.Prioritized(root.ErrOrStderr()))
+	out := newLogQueue(root.OutOrStdout())
+	logs = newLogQueue(host.Prioritized(root.ErrOrStderr()))
 	logs.JSON = asJSON
 
 	if asJSON {
@@ -65,8 +64,8 @@ func parseLevel(name string) (level slog.Level, err error) {
 	return level, nil
 }
 
-// newLogger returns a text logger for the level named by --log-level.
-func newLogger(w io.Writer, name string) (*slog.Logger, error) {
+// NewLogger returns a text logger for the level named by --log-level.
+func NewLogger(w io.Writer, name string) (*slog.Logger, error) {
 	level, err := parseLevel(name)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"cmp"
@@ -22,7 +22,8 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-func serveCommand() *cobra.Command {
+// Command returns meridian serve. The node reports version as its own, and serves pages at /docs.
+func Command(version string, pages manual.Source) *cobra.Command {
 	var file, level string
 	var checkOnly bool
 	c := &cobra.Command{
@@ -114,12 +115,11 @@ current binary and configuration file, and takes over once it is serving.`,
 				return err
 			}
 
-			version, _ := buildVersion()
 			options := node.Options{
 				Version: version, Memory: memory, Token: os.Getenv("MERIDIAN_TOKEN"), Log: log, Audit: logs.Direct(),
 				Terminal: !logs.JSON && term.IsTerminal(int(os.Stdout.Fd())),
 				Notify:   func(line string) { fmt.Fprintln(cmd.OutOrStdout(), line) },
-				Sockets:  sockets, Before: predecessor, Succession: gracefulRestart(), Manual: manual.Handler(ownManual()),
+				Sockets:  sockets, Before: predecessor, Succession: gracefulRestart(), Manual: manual.Handler(pages),
 				DroppedLines: logs.Dropped, ConfigFile: file,
 				Answers: func(sockets []*os.File) {
 					served.Store(true)
