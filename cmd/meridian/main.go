@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/internal/demo"
 	"github.com/meridian-gtm/meridian/cmd/internal/serve"
 	"github.com/meridian-gtm/meridian/cmd/internal/setup"
 )
@@ -28,5 +29,5 @@ func main() {
 func rootCommand() *cobra.Command {
 	version, commit := buildVersion()
 	return cli.Command(version, commit, setup.InitCommand(), setup.JoinCommand(), setup.ScheduleBackupsCommand(),
-		serve.Command(version, ownManual()), serve.RecoverCommand(), demoCommand(), exportManualCommand())
+		serve.Command(version, ownManual()), serve.RecoverCommand(), demo.Command(version, ownManual()), exportManualCommand())
 }

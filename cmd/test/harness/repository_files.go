@@ -11,8 +11,8 @@ var Root = findRoot()
 
 // DemoZone and DemoConfig are the zone file and the configuration of `meridian demo`.
 var (
-	DemoZone   = mustRead("cmd/meridian/demo_zone.txt")
-	DemoConfig = mustRead("cmd/meridian/demo_config.yaml")
+	DemoZone   = mustRead("cmd/internal/demo/zone.txt")
+	DemoConfig = mustRead("cmd/internal/demo/config.yaml")
 )
 
 // findRoot returns the closest directory with a go.mod, starting at the working directory.

@@ -202,7 +202,7 @@ func (k *kubelet) command(p *pod, args ...string) *exec.Cmd {
 		cmd.Args = append(cmd.Args, local(arg))
 	}
 
-	cmd.Dir = filepath.Join(harness.Root, "cmd/meridian") // for demo_zone.txt
+	cmd.Dir = filepath.Join(harness.Root, "cmd/internal/demo") // for zone.txt
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + k.Dir}
 	for _, env := range p.container.Env {
 		if ref := env.From.Secret; ref.Name != "" {

@@ -121,7 +121,7 @@ func TestChartNeedsKubernetes126(t *testing.T) {
 // boot starts all pods and loads a zone.
 func (k *kubelet) boot() {
 	k.schedule(k.pods...)
-	k.exec(k.pods[0], "zone import demo_zone.txt", "", 0)
+	k.exec(k.pods[0], "zone import zone.txt", "", 0)
 	k.awaitCluster()
 }
 

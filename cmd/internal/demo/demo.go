@@ -1,4 +1,6 @@
-package main
+// Package demo implements meridian demo: three real nodes on loopback, with web servers that can be broken and simulated
+// clients. Start at [Command].
+package demo
 
 import (
 	"bytes"
@@ -27,15 +29,15 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/serve"
 )
 
-//go:embed demo_zone.txt
+//go:embed zone.txt
 var demoZone []byte
 
-// demoExtras completes demo_config.yaml, which tests also apply to earlier releases.
+// demoExtras completes config.yaml, which tests also apply to earlier releases.
 //
-//go:embed demo_extras.yaml
+//go:embed extras.yaml
 var demoExtras []byte
 
-//go:embed demo_config.yaml
+//go:embed config.yaml
 var demoDocument []byte
 
 // demoRegions lists the regions of the demo, with one node and one backend each.
@@ -52,7 +54,8 @@ var demoRegions = []struct {
 // demoFaultsAddr is the address of the server that breaks and heals backends, and has the status page.
 const demoFaultsAddr = "127.0.0.1:8090"
 
-func demoCommand() *cobra.Command {
+// Command returns meridian demo. The nodes report version as their own, and serve pages at /docs.
+func Command(version string, pages manual.Source) *cobra.Command {
 	var dir, level string
 	c := &cobra.Command{
 		Use:   "demo",
@@ -98,10 +101,11 @@ To change how a region's server behaves, run curl -X POST http://127.0.0.1:8090/
 				return err
 			}
 
-			version, _ := buildVersion()
 			group, ctx := errgroup.WithContext(ctx)
 			for i := range demoRegions {
-				group.Go(func() error { return d.runNode(ctx, i, node.Options{Version: version, Log: log}) })
+				group.Go(func() error {
+					return d.runNode(ctx, i, node.Options{Version: version, Log: log, Manual: manual.Handler(pages)})
+				})
 				group.Go(func() error { return d.runBackend(ctx, i) })
 			}
 
@@ -167,7 +171,6 @@ func demoNodeNames(dir string) ([]string, error) {
 
 // runNode runs node i until ctx is done. The second and third nodes wait for the first one's token.
 func (d *demo) runNode(ctx context.Context, i int, opts node.Options) error {
-	opts.Manual = manual.Handler(ownManual())
 	r := demoRegions[i]
 	cfg := &node.Config{
 		Node: d.nodes[i], Region: r.name, DataDir: filepath.Join(d.dir, r.name),
