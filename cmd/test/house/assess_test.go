@@ -29,7 +29,7 @@ var rawGrade = regexp.MustCompile(`\.(Healthy|Unhealthy)\(|\.SetState\(\)|\bheal
 
 // Views take the states of endpoints, pools and regions from policy/views/assess.
 func TestHouseGradesOnce(t *testing.T) {
-	views := regexp.MustCompile(`^(cmd/|web|policy/(snapshot|capacity)$)`)
+	views := regexp.MustCompile(`^(cmd/|web|policy/answers/(snapshot|capacity)$)`)
 	for _, p := range listPackages(t) {
 		if !views.MatchString(p.path()) || strings.HasPrefix(p.path(), testTree) {
 			continue

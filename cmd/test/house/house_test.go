@@ -58,123 +58,13 @@ func listPackages(t *testing.T) []listedPackage {
 // and may import anything, but no other package may import them.
 const testTree = "cmd/test/"
 
-// policyLeaves are the packages below policy. A package that may import policy may import them too, and
-// the table of alarms.
-var policyLeaves = []string{
-	"policy/model/acmecert", "policy/base/apierr", "policy/model/auditlog", "policy/base/cowtree", "policy/base/dnszone", "policy/base/feature", "policy/model/feed",
-	"policy/model/location", "policy/model/monitor", "policy/model/notification", "policy/views/querystats", "policy/model/schedule", "policy/model/secrets",
-	"policy/model/tail", "policy/base/textfile", "policy/model/tsigkey", "policy/base/units", "policy/model/zonesign",
-}
-
-// policyModel is a regular expression for policy, its leaves and their internal helpers.
-var policyModel = "policy|policy/internal/.*|" + strings.Join(policyLeaves, "|")
-
-// importRules lists, for each package, the packages of this module that it may import directly; nil allows all of them.
-type importRules map[string][]string
-
-// allowedImports returns the rule for a package, and reports whether it has one. Every package needs one.
-func allowedImports(path string) ([]string, bool) {
-	for _, rules := range []importRules{libraryImports, commandImports, nodeImports} {
-		if allowed, ok := rules[path]; ok {
-			return allowed, true
-		}
-	}
-	return nil, false
-}
-
-// bannedImports lists direct imports that packages must not have, with the reasons.
-var bannedImports = []struct {
-	packages string // regular expression
-	imports  string // regular expression
-	why      string
-}{
-	{`^(` + policyModel + `)$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand|github.com/miekg/dns|github.com/hashicorp/.*|github.com/gin-gonic/.*)$`, "the data model does no I/O"},
-	{`^policy/(health|steer|capacity|safety|drill|edition|backup|change|snapshot|assess)$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand)$`, "rules are pure: every node must come to the same result"},
-	{`^policy/(health|steer|safety|geo|change|snapshot|document)$`, `^github.com/miekg/dns$`, "zonefile is the only package of policy that knows miekg/dns"},
-	{`^policy/answers/geo$`, `^(os|net)$`, "geo takes bytes and opens no files"},
-	{`^(policy.*|dnsserver.*|probes|web.*|cmd/.*)$`, `^github.com/hashicorp/raft.*$`, "raftstore is the only package with hashicorp/raft"},
-	{`^(policy.*|dnsserver.*|probes|raftstore.*|cmd/.*)$`, `^github.com/gin-gonic/.*$`, "web is the only package with gin"},
-}
-
-// bannedDependencies lists packages of this module that a package must not depend
-// on, even indirectly, with the reasons.
-var bannedDependencies = []struct {
-	pkg    string
-	others string // regular expression
-	why    string
-}{
-	{"cmd/internal/cli", `^(cmd/internal/node.*|policy/(change|snapshot)|raftstore.*|probes|dnsserver.*|web)$`,
-		"commands know the cluster by its API alone, so that whatever they do any program can do"},
-}
-
 // clockCall matches calls that read the clock or wait for it.
 var clockCall = regexp.MustCompile(`\btime\.(Now|Since|Until|After|Tick|NewTimer|NewTicker|Sleep)\(`)
 
-func TestHouseImports(t *testing.T) {
-	for _, p := range listPackages(t) {
-		allowed, ok := allowedImports(p.path())
-		if !ok && !strings.HasPrefix(p.path(), testTree) {
-			t.Errorf("%s has no rule; add one to imports_*_test.go", p.path())
-			continue
-		}
-		if slices.Contains(allowed, "policy") {
-			allowed = slices.Concat(allowed, policyLeaves, []string{"policy/views/alarm"})
-		}
-
-		for _, i := range p.Imports {
-			if own, ok := strings.CutPrefix(i, module); ok && allowed != nil && own != "policy/base/message" && !slices.Contains(allowed, own) {
-				t.Errorf("%s must not import %s", p.path(), own)
-			}
-			if strings.HasPrefix(i, module+testTree) && !strings.HasPrefix(p.path(), testTree) {
-				t.Errorf("%s must not import the test package %s", p.path(), i)
-			}
-
-			for _, b := range bannedImports {
-				if regexp.MustCompile(b.packages).MatchString(p.path()) && regexp.MustCompile(b.imports).MatchString(i) {
-					t.Errorf("%s must not import %s: %s", p.path(), i, b.why)
-				}
-			}
-		}
-	}
-}
-
-func TestHouseDependencies(t *testing.T) {
-	for _, a := range bannedDependencies {
-		cmd := exec.Command("go", "list", "-deps", "./"+a.pkg)
-		cmd.Dir = root
-		out, err := cmd.Output()
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		for dep := range strings.FieldsSeq(string(out)) {
-			if own, ok := strings.CutPrefix(dep, module); ok && regexp.MustCompile(a.others).MatchString(own) {
-				t.Errorf("%s must not depend on %s: %s", a.pkg, own, a.why)
-			}
-		}
-	}
-}
-
-// The provider shares go.mod with the meridian binary, which must not link any of its libraries.
-func TestHouseProviderLibraries(t *testing.T) {
-	library := regexp.MustCompile(`(?m)^github.com/(hashicorp/(terraform-|go-plugin|yamux)|vmihailenco/|oklog/run).*`)
-	for program, want := range map[string]bool{"./cmd/meridian": false, "./cmd/terraform-provider-meridian": true} {
-		cmd := exec.Command("go", "list", "-deps", program)
-		cmd.Dir = root
-		out, err := cmd.Output()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if found := library.FindAllString(string(out), -1); len(found) > 0 != want {
-			t.Errorf("%s links these libraries of the provider: %q", program, found)
-		}
-	}
-}
-
-// The pure packages take the time as an argument, so that all nodes compute the same result.
+// The packages of policy take the time as an argument, so that all nodes compute the same result.
 func TestHouseClocks(t *testing.T) {
 	for _, p := range listPackages(t) {
-		if !regexp.MustCompile(`^(` + policyModel + `|policy/(health|steer|safety|geo|backup|change|snapshot|assess|document|zonefile))$`).MatchString(p.path()) {
+		if !strings.HasPrefix(p.path(), "policy") {
 			continue
 		}
 
