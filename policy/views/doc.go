@@ -1,0 +1,6 @@
+// Package views groups what describes the state for people: findings on whether clients are all right (assess), the
+// table of alarms (alarm), the words for who did what (wording), and the types of query rates (querystats).
+//
+// It may import base, model, package policy, health, answers and writes. wording imports only the first three, so that
+// answers and writes can use it.
+package views
