@@ -25,21 +25,6 @@ const (
 	failuresBurst     = 50
 )
 
-// publicPaths lists the paths that need no token. Apart from publicRoutes, everything else under the API's prefix needs
-// one, even unknown paths.
-var publicPaths = map[string]bool{
-	"/healthz": true, "/readyz": true,
-	"/": true, "/assets/*file": true, // the UI, which prompts for credentials itself
-	"/docs": true, "/docs/*page": true, // the manual
-	basePath + "/openapi.json": true, basePath + "/docs": true, basePath + "/docs/style.css": true, // the OpenAPI document is public
-}
-
-// publicRoutes lists the API routes for logging in, which need no token.
-var publicRoutes = map[string]bool{
-	"GET /auth/methods": true, "POST /session": true, "POST /session/token": true, "GET /auth/oidc/login": true, "GET /auth/oidc/callback": true,
-	"POST /auth/cli": true, "POST /auth/cli/collect": true,
-}
-
 // tokenHint returns the advice in the response to a request without a valid token.
 func (s *server) tokenHint() string {
 	const how = "send the header \"Authorization: Bearer TOKEN\", or set MERIDIAN_TOKEN for the CLI; "
@@ -50,10 +35,10 @@ func (s *server) tokenHint() string {
 }
 
 // authenticate is middleware that identifies the caller by session cookie or bearer token and checks its role. It
-// rejects requests without valid credentials, unless the route is public.
+// rejects requests without valid credentials, unless the route is public. Unknown paths of the API need them too.
 func (s *server) authenticate(c *gin.Context) {
 	path := c.FullPath()
-	if publicPaths[path] || publicRoutes[routeOf(c)] || (path == "" && !strings.HasPrefix(c.Request.URL.Path, "/api/")) || (path == "/metrics" && !s.cfg.MetricsNeedToken && origin.IsLocal(c.Request)) {
+	if operationOf(c).public || (path == "" && !strings.HasPrefix(c.Request.URL.Path, "/api/")) || (path == "/metrics" && !s.cfg.MetricsNeedToken && origin.IsLocal(c.Request)) {
 		return
 	}
 
@@ -175,8 +160,8 @@ func (s *server) limitWrites(c *gin.Context) {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
 		return
 	}
-	if call := routeOf(c); callerOf(c).role == policy.RoleSidecar && (call == checkInRoute || call == "PUT /observations") {
-		return // a whole fleet shares the token, and these stay out of the log
+	if callerOf(c).role == policy.RoleSidecar && operationOf(c).fleet {
+		return
 	}
 
 	limit, key := s.writes, c.GetString(actorKey)

@@ -26,6 +26,19 @@ func newTestServer() *server {
 
 var pathParameter = regexp.MustCompile(`:\w+`)
 
+// publicPaths and publicRoutes state, independently of openapi.yaml, what needs no token: the probes of health, the UI and
+// the documentation, and the routes for logging in.
+var (
+	publicPaths = map[string]bool{
+		"/healthz": true, "/readyz": true, "/": true, "/assets/*file": true, "/docs": true, "/docs/*page": true,
+		basePath + "/openapi.json": true, basePath + "/docs": true, basePath + "/docs/style.css": true,
+	}
+	publicRoutes = map[string]bool{
+		"GET /auth/methods": true, "POST /session": true, "POST /session/token": true, "GET /auth/oidc/login": true, "GET /auth/oidc/callback": true,
+		"POST /auth/cli": true, "POST /auth/cli/collect": true,
+	}
+)
+
 // TestEveryRouteRefusesWithoutToken takes the routes from the router, so that a new route cannot be forgotten (S-12).
 func TestEveryRouteRefusesWithoutToken(t *testing.T) {
 	s := newTestServer()
@@ -102,9 +115,9 @@ func TestRouterMatchesOpenAPI(t *testing.T) {
 			}
 
 			slices.Sort(query)
-			have := slices.Sorted(slices.Values(allowedParameters(route)))
+			have := slices.Sorted(slices.Values(operations[route].parameters))
 			if !slices.Equal(query, have) {
-				t.Errorf("%s has the query parameters %q in openapi.yaml and %q in queryParameters", route, query, have)
+				t.Errorf("%s has the query parameters %q in openapi.yaml and %q in operations", route, query, have)
 			}
 			if op.Description == "" && op.Summary == "" {
 				t.Errorf("%s has no description", route)

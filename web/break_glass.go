@@ -64,9 +64,6 @@ func (noLocal) Lift(_ context.Context, id string) error {
 func (noLocal) Note(auditlog.LocalEntry) error       { return nil }
 func (noLocal) Acts() ([]auditlog.LocalEntry, error) { return nil, nil }
 
-// breakGlassRoutes lists the writes that the break-glass token may make.
-var breakGlassRoutes = map[string]bool{"POST /controls": true, "DELETE /controls/:id": true}
-
 // auditBreakGlass records a use of the break-glass token. A failure is only logged, because a full disk must not block
 // the action.
 func (s *server) auditBreakGlass(c *gin.Context, text string) {

@@ -58,7 +58,7 @@ func breakGlassCall(s *server, peer, method, path, body string, headers ...strin
 func TestBreakGlassOnEveryRoute(t *testing.T) {
 	for _, route := range newTestServer().newRouter().Routes() {
 		call := route.Method + " " + strings.TrimPrefix(route.Path, basePath)
-		if _, ok := requiredRoles[call]; !ok {
+		if operations[call].role == "" {
 			continue
 		}
 

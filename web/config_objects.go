@@ -44,16 +44,6 @@ func (s *server) registerObjectRoutes(e *gin.Engine) {
 // approved draft.
 func deletable(k policy.ObjectKind) bool { return k.Name != "reviewRule" }
 
-// isObjectPath reports whether a route pattern, such as "/pools/:name", addresses a single configuration object.
-func isObjectPath(path string) bool {
-	for _, k := range policy.ObjectKinds {
-		if path == "/"+k.Path+"/:name" {
-			return true
-		}
-	}
-	return false
-}
-
 // list responds with all objects of the kind.
 func (o objectRoutes) list(c *gin.Context) {
 	state := o.s.cfg.Node.State()

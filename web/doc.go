@@ -1,10 +1,10 @@
 // Package web serves a node's REST API and web UI.
 //
 // Every handler parses the request, calls [Node] and renders the result.
-// openapi.yaml defines the routes, and packages api and routes are generated
-// from it. [New] serves exactly those routes, plus the UI, /healthz, /readyz
-// and /metrics. [NewServer] adds the limits that an http.Server needs on an
-// open network.
+// openapi.yaml defines the routes with their roles and limits. Packages api and
+// routes and the table of operations are generated from it. [New] serves exactly
+// those routes, plus the UI, /healthz, /readyz and /metrics. [NewServer] adds the
+// limits that an http.Server needs on an open network.
 //
 // The package opens no listeners, and must not know about Raft or the DNS
 // server.

@@ -18,8 +18,6 @@ import (
 )
 
 const (
-	checkInRoute = "POST /sidecar/check-in"
-
 	// A server is told to close only once its TTL window has closed, so its sidecar can ask seldom, and once more just after
 	// that moment. It asks often only while the answer can change at any time.
 	slowCheckIn  = 10 * time.Second

@@ -20,48 +20,42 @@ const (
 	maxLongPolls = 4096 // concurrent long polls
 )
 
-// pollFingerprints maps each route that supports long polling to a checksum of the part of the state that it shows.
-// Changes to other parts, above all verdicts, do not wake its polls.
-var pollFingerprints = func() map[string]func(*policy.State) uint64 {
-	config := func(s *policy.State) uint64 { return s.ConfigRevision }
-	zones := func(s *policy.State) uint64 { return s.Zones.Sum() }
-	signed := func(s *policy.State) uint64 {
-		return zones(s) + s.Signings.Sum() + s.Takeovers.Sum() + s.SigningPolicies.Sum()
-	}
-	controls := func(s *policy.State) uint64 { return s.Controls.Sum() + s.Handovers.Sum() }
-	health := func(s *policy.State) uint64 {
-		return s.Verdicts.Sum() + s.Primaries.Sum() + controls(s) + s.Signals.Sum() + s.Resolutions.Sum() + s.ConfigRevision
-	}
-	signals := func(s *policy.State) uint64 { return s.Signals.Sum() }
+// A fingerprint is a checksum of the part of the state that an operation shows. Changes to other parts, above all
+// verdicts, do not wake its long polls.
 
-	table := map[string]func(*policy.State) uint64{
-		"GET /zones": func(s *policy.State) uint64 { return signed(s) + s.Editions.Sum() }, "GET /zones/:zone/dnssec": signed,
-		"GET /zones/:zone": zones, "GET /zones/:zone/rrsets": zones, "GET /zones/:zone/rrsets/:name/:type": zones,
-		"GET /pools/:name/endpoints/:endpoint": config, "GET /config": config, "GET /controls": controls, "GET /controls/:id": controls,
-		"GET /latency": func(s *policy.State) uint64 { return s.Latencies.Sum() }, "GET /load": func(s *policy.State) uint64 { return s.Loads.Sum() },
-		"GET /signals": signals, "GET /signals/:name": signals, "GET /health": health, "GET /pool-health": health, "GET /health/:endpoint": health,
-		"GET /cluster": func(s *policy.State) uint64 { return s.Members.Sum() }, "GET /secrets": func(s *policy.State) uint64 { return s.Secrets.Sum() },
-		"GET /drafts": func(s *policy.State) uint64 { return s.Drafts.Sum() }, "GET /drafts/:id": func(s *policy.State) uint64 { return s.Drafts.Sum() + s.Revision },
-		"GET /reports": func(s *policy.State) uint64 { return s.Reports.Sum() },
-		"GET /drills":  func(s *policy.State) uint64 { return s.Drills.Sum() }, "GET /drills/:id": func(s *policy.State) uint64 { return s.Drills.Sum() },
-		"GET /switches": func(s *policy.State) uint64 { return s.Switches.Sum() + s.ConfigRevision },
-		"GET /safety":   func(s *policy.State) uint64 { return health(s) + s.Switches.Sum() + s.Paces.Sum() },
-		"GET /tokens":   func(s *policy.State) uint64 { return s.Tokens.Sum() },
-	}
+func configFingerprint(s *policy.State) uint64   { return s.ConfigRevision }
+func controlsFingerprint(s *policy.State) uint64 { return s.Controls.Sum() + s.Handovers.Sum() }
+func draftsFingerprint(s *policy.State) uint64   { return s.Drafts.Sum() }
+func drillsFingerprint(s *policy.State) uint64   { return s.Drills.Sum() }
+func editionsFingerprint(s *policy.State) uint64 { return signingFingerprint(s) + s.Editions.Sum() }
+func latencyFingerprint(s *policy.State) uint64  { return s.Latencies.Sum() }
+func loadFingerprint(s *policy.State) uint64     { return s.Loads.Sum() }
+func membersFingerprint(s *policy.State) uint64  { return s.Members.Sum() }
+func previewFingerprint(s *policy.State) uint64  { return s.Drafts.Sum() + s.Revision }
+func reportsFingerprint(s *policy.State) uint64  { return s.Reports.Sum() }
+func secretsFingerprint(s *policy.State) uint64  { return s.Secrets.Sum() }
+func signalsFingerprint(s *policy.State) uint64  { return s.Signals.Sum() }
+func switchesFingerprint(s *policy.State) uint64 { return s.Switches.Sum() + s.ConfigRevision }
+func tokensFingerprint(s *policy.State) uint64   { return s.Tokens.Sum() }
+func zonesFingerprint(s *policy.State) uint64    { return s.Zones.Sum() }
 
-	for _, k := range policy.ObjectKinds { // except the notification list, whose delivery status is not in the state
-		table["GET /"+k.Path], table["GET /"+k.Path+"/:name"] = config, config
-	}
+func healthFingerprint(s *policy.State) uint64 {
+	return s.Verdicts.Sum() + s.Primaries.Sum() + controlsFingerprint(s) + s.Signals.Sum() + s.Resolutions.Sum() + s.ConfigRevision
+}
 
-	delete(table, "GET /notifications")
-	return table
-}()
+func safetyFingerprint(s *policy.State) uint64 {
+	return healthFingerprint(s) + s.Switches.Sum() + s.Paces.Sum()
+}
+
+func signingFingerprint(s *policy.State) uint64 {
+	return s.Zones.Sum() + s.Signings.Sum() + s.Takeovers.Sum() + s.SigningPolicies.Sum()
+}
 
 // longPoll is middleware that holds a request with wait and index parameters until its resource changes or the wait
 // ends. With until, it holds a request for a drill until that has finished. It then authenticates again, in case the
 // token was revoked.
 func (s *server) longPoll(c *gin.Context) {
-	fingerprint := pollFingerprints[routeOf(c)]
+	fingerprint := operationOf(c).poll
 	if fingerprint == nil {
 		return
 	}

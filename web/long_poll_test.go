@@ -148,15 +148,3 @@ func TestLongPollLimits(t *testing.T) {
 		}
 	})
 }
-
-// Every route that supports long polling is an existing GET route.
-func TestLongPollRoutesExist(t *testing.T) {
-	for route := range pollFingerprints {
-		if method, _, _ := strings.Cut(route, " "); method != http.MethodGet {
-			t.Errorf("%s is no GET", route)
-		}
-		if requiredRoles[route] == "" {
-			t.Errorf("%s is no route", route)
-		}
-	}
-}

@@ -101,8 +101,7 @@ func securityHeaders(c *gin.Context) {
 // extendDeadlines is middleware that allows more time to upload or download a zone or a backup. Other routes keep the
 // server's timeouts.
 func extendDeadlines(c *gin.Context) {
-	switch c.FullPath() {
-	case basePath + "/zones/:zone", basePath + "/zones/:zone/signed", basePath + "/backup", basePath + "/restore":
+	if operationOf(c).bulk {
 		rc := http.NewResponseController(c.Writer)
 		_ = rc.SetReadDeadline(time.Now().Add(5 * time.Minute)) // not every ResponseWriter has deadlines, but the server's does
 		_ = rc.SetWriteDeadline(time.Now().Add(10 * time.Minute))

@@ -10,6 +10,7 @@ info:
     **Authentication.** Send `Authorization: Bearer TOKEN` with every request.
     The first admin token is the value of `MERIDIAN_TOKEN` at bootstrap. If that is not set, the node generates a token and saves it in `dataDir/admin.token`.
     `/healthz` (the process is running) and `/readyz` (the node has its state and serves DNS) need no token. `/metrics` needs one except from loopback.
+    An operation's `x-role` is the lowest role that may normally call it.
 
     **Writes** are atomic. To avoid overwriting a concurrent change, send the `ETag` that you read as `If-Match`.
     To make retries safe on any node, send an `Idempotency-Key`.
@@ -60,11 +61,14 @@ tags:
   - {name: drills, description: 'Drills and real failovers, with their plans and reports.'}
   - {name: history, description: 'Revisions, the audit log, undo and rollback.'}
 
+# operation.go explains x-role, x-class and the other extensions from which the server's table of operations is generated.
 paths:
   /zones:
     get:
       operationId: listZones
       tags: [zones]
+      x-role: viewer
+      x-poll: editions
       summary: List zones
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -78,6 +82,10 @@ paths:
     get:
       operationId: getZone
       tags: [zones]
+      x-role: viewer
+      x-class: slow
+      x-poll: zones
+      x-bulk: true
       summary: Read a zone
       description: 'Returns JSON, or a master file with `Accept: text/dns`. An unchanged zone always returns the same bytes.'
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
@@ -93,6 +101,9 @@ paths:
     put:
       operationId: putZone
       tags: [zones]
+      x-role: editor
+      x-scoped: true
+      x-bulk: true
       summary: Create or replace a zone
       description: |
         Accepts a master file of up to 256 MiB, without $INCLUDE.
@@ -113,6 +124,9 @@ paths:
     delete:
       operationId: deleteZone
       tags: [zones]
+      x-role: editor
+      x-scoped: true
+      x-bulk: true
       summary: Delete a zone
       description: Rejected while a service steers a name in the zone.
       parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -124,6 +138,9 @@ paths:
     get:
       operationId: getSignedZone
       tags: [zones]
+      x-role: viewer
+      x-class: plan
+      x-bulk: true
       summary: Export a zone with its DNSSEC signatures
       description: |
         Returns the zone with its keys, current signatures and denial chain, one record per line.
@@ -141,6 +158,8 @@ paths:
     get:
       operationId: getDelegation
       tags: [zones]
+      x-role: viewer
+      x-class: slow
       summary: Check a zone's delegation
       description: |
         Queries up to 4 servers of the parent zone for NS, glue and DS records, then checks that the delegated servers serve the zone.
@@ -160,6 +179,8 @@ paths:
     get:
       operationId: getDnssec
       tags: [zones]
+      x-role: viewer
+      x-poll: signing
       summary: Read a zone's DNSSEC status
       description: |
         Shows the state, the keys, what the zone is waiting for, and what you need to do.
@@ -173,6 +194,8 @@ paths:
     put:
       operationId: signZone
       tags: [zones]
+      x-role: editor
+      x-scoped: true
       summary: Sign a zone
       description: |
         Stores the signing policy, and signs the zone if it is unsigned. Cancels unsigning that has not finished.
@@ -187,6 +210,8 @@ paths:
     delete:
       operationId: unsignZone
       tags: [zones]
+      x-role: editor
+      x-scoped: true
       summary: Unsign a zone
       description: |
         Deletes the signing policy and asks the parent to remove the DS records.
@@ -200,6 +225,8 @@ paths:
     post:
       operationId: rollZoneKeys
       tags: [zones]
+      x-role: editor
+      x-scoped: true
       summary: Start a key rollover
       description: |
         Rejected while the zone is signing, rolling or leaving.
@@ -215,6 +242,7 @@ paths:
     post:
       operationId: overrideSigningWait
       tags: [zones]
+      x-role: admin
       summary: Stop waiting for the delegated servers
       description: |
         DS records and rollovers wait while a delegated server would fail validation or cannot be checked, and until former servers have expired from caches.
@@ -228,6 +256,7 @@ paths:
     post:
       operationId: importZoneKeys
       tags: [zones]
+      x-role: admin
       summary: Import private keys
       description: |
         Signs an unsigned zone with key files from BIND, CoreDNS, Knot DNS or PowerDNS, or with a key backup.
@@ -244,6 +273,8 @@ paths:
     post:
       operationId: exportZoneKeys
       tags: [zones]
+      x-role: admin
+      x-class: key
       summary: Back up private keys
       description: |
         The audit log records who exported the keys. Without a leader the export still works, and only the node logs it.
@@ -261,6 +292,7 @@ paths:
     post:
       operationId: editForeignKeys
       tags: [zones]
+      x-role: admin
       summary: Add or remove another signer's keys
       description: |
         For serving a zone together with another provider (RFC 8901, model 2). Both must use the same algorithm.
@@ -277,6 +309,8 @@ paths:
     get:
       operationId: listRRsets
       tags: [zones]
+      x-role: viewer
+      x-poll: zones
       summary: List the RRsets of a zone
       description: |
         Sorted in canonical name order (RFC 4034 section 6.1), then by type number.
@@ -304,6 +338,8 @@ paths:
     get:
       operationId: getRRset
       tags: [zones]
+      x-role: viewer
+      x-poll: zones
       summary: Read one RRset
       description: An unchanged RRset always returns the same bytes, even after you write the response back.
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
@@ -316,6 +352,8 @@ paths:
     put:
       operationId: putRRset
       tags: [zones]
+      x-role: editor
+      x-scoped: true
       summary: Create or replace an RRset
       description: |
         The body can be up to 1 MiB.
@@ -334,6 +372,8 @@ paths:
     delete:
       operationId: deleteRRset
       tags: [zones]
+      x-role: editor
+      x-scoped: true
       summary: Delete one RRset
       parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
       responses:
@@ -343,6 +383,8 @@ paths:
     post:
       operationId: postChanges
       tags: [zones, config, controls]
+      x-role: editor
+      x-scoped: true
       summary: Apply a batch of changes atomically
       description: |
         Creates one log entry and one revision.
@@ -372,6 +414,8 @@ paths:
     post:
       operationId: planChanges
       tags: [config]
+      x-role: viewer
+      x-class: plan
       summary: Preview a batch of changes
       description: |
         Takes the same body as `POST /changes` and runs the same checks, but changes nothing. A review rule that would require
@@ -390,6 +434,9 @@ paths:
     post:
       operationId: probeChanges
       tags: [config]
+      x-role: editor
+      x-scoped: true
+      x-class: plan
       summary: Try the health checks of a batch of changes
       description: |
         Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
@@ -410,6 +457,8 @@ paths:
     post:
       operationId: suggestService
       tags: [config]
+      x-role: viewer
+      x-class: read
       summary: Build a service from its name, health check and servers
       description: Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
       requestBody:
@@ -424,6 +473,8 @@ paths:
     post:
       operationId: suggestEdit
       tags: [config]
+      x-role: viewer
+      x-class: read
       summary: Build the change that adds, replaces or removes a server, or updates or deletes a service
       description: |
         Changes nothing, so the viewer role is enough.
@@ -441,6 +492,8 @@ paths:
     get:
       operationId: listServers
       tags: [seeing]
+      x-role: viewer
+      x-wide: true
       summary: List servers, with their health and services
       description: |
         A server is the endpoints that have the same region and the same lowest address or hostname. Send `merged=true` to get each server once.
@@ -460,6 +513,8 @@ paths:
     post:
       operationId: suggestZone
       tags: [config]
+      x-role: viewer
+      x-class: read
       summary: Build a zone that the nodes serve
       description: Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
       requestBody:
@@ -474,6 +529,8 @@ paths:
     post:
       operationId: suggestNameservers
       tags: [config]
+      x-role: viewer
+      x-class: plan
       summary: Build the correction of the zones' nameservers
       description: |
         Gives each nameserver at a node's former address the present one, and adds or removes only those that the request names.
@@ -490,6 +547,7 @@ paths:
     get:
       operationId: suggestMonitor
       tags: [config]
+      x-role: viewer
       summary: Read the recommended settings of a monitor
       description: These are not the defaults, so a monitor must spell them out.
       responses:
@@ -501,6 +559,8 @@ paths:
     get:
       operationId: getConfig
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read the configuration document
       description: 'Returns JSON, or YAML with `Accept: application/yaml`. The same configuration always returns the same bytes.'
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
@@ -517,6 +577,9 @@ paths:
     put:
       operationId: putConfig
       tags: [config]
+      x-role: editor
+      x-dry-run-role: viewer
+      x-scoped: true
       summary: Replace or merge the configuration document
       description: |
         Accepts up to 32 MiB of JSON or YAML, parsed strictly.
@@ -567,6 +630,8 @@ paths:
       operationId: listRegions
       x-object: region
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: List regions
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -582,6 +647,8 @@ paths:
       operationId: getRegion
       x-object: region
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read a region
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -594,6 +661,8 @@ paths:
       operationId: putRegion
       x-object: region
       tags: [config]
+      x-role: editor
+      x-scoped: true
       summary: Create or replace a region
       description: |
         The body can be up to 4 MiB, and its name must match the path.
@@ -618,6 +687,8 @@ paths:
       operationId: deleteRegion
       x-object: region
       tags: [config]
+      x-role: editor
+      x-scoped: true
       summary: Delete a region
       description: Returns `conflict` if other objects refer to it, and names them.
       parameters:
@@ -634,6 +705,8 @@ paths:
       operationId: listProviders
       x-object: provider
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: List providers
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -649,6 +722,8 @@ paths:
       operationId: getProvider
       x-object: provider
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read a provider
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -661,6 +736,7 @@ paths:
       operationId: putProvider
       x-object: provider
       tags: [config]
+      x-role: editor
       summary: Create or replace a provider
       description: |
         The body can be up to 4 MiB, and its name must match the path.
@@ -685,6 +761,7 @@ paths:
       operationId: deleteProvider
       x-object: provider
       tags: [config]
+      x-role: editor
       summary: Delete a provider
       description: Returns `conflict` if other objects refer to it, and names them.
       parameters:
@@ -701,6 +778,8 @@ paths:
       operationId: listMonitors
       x-object: monitor
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: List monitors
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -716,6 +795,8 @@ paths:
       operationId: getMonitor
       x-object: monitor
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read a monitor
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -728,6 +809,8 @@ paths:
       operationId: putMonitor
       x-object: monitor
       tags: [config]
+      x-role: editor
+      x-scoped: true
       summary: Create or replace a monitor
       description: |
         The body can be up to 4 MiB, and its name must match the path.
@@ -752,6 +835,8 @@ paths:
       operationId: deleteMonitor
       x-object: monitor
       tags: [config]
+      x-role: editor
+      x-scoped: true
       summary: Delete a monitor
       description: Returns `conflict` if other objects refer to it, and names them.
       parameters:
@@ -768,6 +853,8 @@ paths:
       operationId: listPools
       x-object: pool
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: List pools
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -783,6 +870,8 @@ paths:
       operationId: getPool
       x-object: pool
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read a pool
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -795,6 +884,8 @@ paths:
       operationId: putPool
       x-object: pool
       tags: [config]
+      x-role: editor
+      x-scoped: true
       summary: Create or replace a pool
       description: |
         Stored endpoints that the body omits are kept if they have an owner other than the pool's (warning `owned-kept`).
@@ -822,6 +913,8 @@ paths:
       operationId: deletePool
       x-object: pool
       tags: [config]
+      x-role: editor
+      x-scoped: true
       summary: Delete a pool
       description: Returns `conflict` if other objects refer to it, and names them. A pool that holds endpoints of other owners needs `force` (`needs-force`).
       parameters:
@@ -840,6 +933,9 @@ paths:
     get:
       operationId: getPoolEndpoint
       tags: [config]
+      x-role: viewer
+      x-class: feed
+      x-poll: config
       summary: Read one endpoint of a pool
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -851,6 +947,9 @@ paths:
     put:
       operationId: putPoolEndpoint
       tags: [config]
+      x-role: editor
+      x-scoped: true
+      x-class: feed
       summary: Create or replace one endpoint of a pool
       description: |
         The pool must exist, and the name in the body must match the path. Needs feature level 12.
@@ -875,6 +974,9 @@ paths:
     delete:
       operationId: deletePoolEndpoint
       tags: [config]
+      x-role: editor
+      x-scoped: true
+      x-class: feed
       summary: Delete one endpoint of a pool
       description: |
         Returns `not-found` if the pool or the endpoint does not exist. Needs feature level 12.
@@ -895,6 +997,8 @@ paths:
       operationId: listTemplates
       x-object: template
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: List templates
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -910,6 +1014,8 @@ paths:
       operationId: getTemplate
       x-object: template
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read a template
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -922,6 +1028,7 @@ paths:
       operationId: putTemplate
       x-object: template
       tags: [config]
+      x-role: editor
       summary: Create or replace a template
       description: |
         The body can be up to 4 MiB, and its name must match the path.
@@ -947,6 +1054,7 @@ paths:
       operationId: deleteTemplate
       x-object: template
       tags: [config]
+      x-role: editor
       summary: Delete a template
       description: Returns `conflict` if other objects refer to it, and names them.
       parameters:
@@ -963,6 +1071,8 @@ paths:
       operationId: listServices
       x-object: service
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: List services
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -978,6 +1088,8 @@ paths:
       operationId: getService
       x-object: service
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read a service
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -990,6 +1102,8 @@ paths:
       operationId: putService
       x-object: service
       tags: [config]
+      x-role: editor
+      x-scoped: true
       summary: Create or replace a service
       description: |
         The body can be up to 4 MiB, and its name must match the path.
@@ -1016,6 +1130,8 @@ paths:
       operationId: deleteService
       x-object: service
       tags: [config]
+      x-role: editor
+      x-scoped: true
       summary: Delete a service
       description: Returns `conflict` if other objects refer to it, and names them.
       parameters:
@@ -1033,6 +1149,8 @@ paths:
       operationId: listSafetyRules
       x-object: safetyRule
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: List safety rules
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1048,6 +1166,8 @@ paths:
       operationId: getSafetyRule
       x-object: safetyRule
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read a safety rule
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1060,6 +1180,7 @@ paths:
       operationId: putSafetyRule
       x-object: safetyRule
       tags: [config]
+      x-role: editor
       summary: Create or replace a safety rule
       description: |
         The body can be up to 4 MiB, and its name must match the path.
@@ -1084,6 +1205,7 @@ paths:
       operationId: deleteSafetyRule
       x-object: safetyRule
       tags: [config]
+      x-role: editor
       summary: Delete a safety rule
       description: Returns `conflict` if other objects refer to it, and names them.
       parameters:
@@ -1100,6 +1222,8 @@ paths:
       operationId: listSigningPolicies
       x-object: signingPolicy
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: List signing policies
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1115,6 +1239,8 @@ paths:
       operationId: getSigningPolicy
       x-object: signingPolicy
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read a signing policy
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1127,6 +1253,7 @@ paths:
       operationId: putSigningPolicy
       x-object: signingPolicy
       tags: [config]
+      x-role: editor
       summary: Create or replace a signing policy
       description: |
         The leader signs the zone within seconds. A different algorithm or key scheme starts a rollover.
@@ -1142,6 +1269,7 @@ paths:
       operationId: deleteSigningPolicy
       x-object: signingPolicy
       tags: [config]
+      x-role: editor
       summary: Delete a signing policy
       description: |
         The zone stays signed with these settings. To unsign it, use `DELETE /zones/{zone}/dnssec`.
@@ -1154,6 +1282,8 @@ paths:
       operationId: listReviewRules
       x-object: reviewRule
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: List review rules
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1169,6 +1299,8 @@ paths:
       operationId: getReviewRule
       x-object: reviewRule
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read a review rule
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1181,6 +1313,7 @@ paths:
       operationId: putReviewRule
       x-object: reviewRule
       tags: [config]
+      x-role: editor
       summary: Create a review rule
       description: |
         To change or delete an existing rule, use a draft with the approvals that the rule requires.
@@ -1207,6 +1340,8 @@ paths:
       operationId: listSecondaryZones
       x-object: secondaryZone
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: List secondary zones
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1222,6 +1357,8 @@ paths:
       operationId: getSecondaryZone
       x-object: secondaryZone
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read a secondary zone
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1234,6 +1371,7 @@ paths:
       operationId: putSecondaryZone
       x-object: secondaryZone
       tags: [config]
+      x-role: editor
       summary: Create or replace a secondary zone
       description: |
         Returns before the transfer, which replaces the records of an existing zone.
@@ -1259,6 +1397,7 @@ paths:
       operationId: deleteSecondaryZone
       x-object: secondaryZone
       tags: [config]
+      x-role: editor
       summary: Promote a secondary zone
       description: Deletes the settings and stops the transfers. The zone, or each member of a catalog, stays as an ordinary zone, without the records that services hide.
       parameters:
@@ -1274,6 +1413,7 @@ paths:
     get:
       operationId: listSecondaryStatus
       tags: [zones]
+      x-role: viewer
       summary: List the status of all secondary zones
       description: Covers secondary zones, consumed catalogs and their members. The CLI equivalent is `meridian zone secondary status`.
       responses:
@@ -1283,6 +1423,7 @@ paths:
     get:
       operationId: getSecondaryStatus
       tags: [zones]
+      x-role: viewer
       summary: Read the status of a secondary zone
       description: Covers secondary zones, consumed catalogs and their members. The CLI equivalent is `meridian zone secondary status`.
       parameters:
@@ -1294,6 +1435,7 @@ paths:
     post:
       operationId: refreshSecondaryZone
       tags: [zones]
+      x-role: editor
       summary: Refresh a secondary zone now
       description: Returns before the transfer. The status has the result once `pending` is false.
       parameters:
@@ -1308,6 +1450,7 @@ paths:
     post:
       operationId: approveCatalog
       tags: [zones]
+      x-role: editor
       summary: Approve the zones that a catalog dropped
       description: Deletes the held zones. Returns `conflict` and deletes nothing if one is in use.
       parameters:
@@ -1323,6 +1466,7 @@ paths:
     post:
       operationId: admitCatalogMember
       tags: [zones]
+      x-role: editor
       summary: Approve a new member of a catalog
       description: Starts transferring a member that is held because it lies below another zone. Its primary then controls all names at and below it.
       parameters:
@@ -1337,6 +1481,7 @@ paths:
     post:
       operationId: removeSecondaryZone
       tags: [zones]
+      x-role: editor
       summary: Delete a secondary zone with its records
       description: For a catalog, deletes all its members. Returns `conflict` and deletes nothing if a zone is in use.
       parameters:
@@ -1351,6 +1496,8 @@ paths:
       operationId: listZoneTransfers
       x-object: zoneTransfer
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: List zone transfer settings
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1366,6 +1513,8 @@ paths:
       operationId: getZoneTransfer
       x-object: zoneTransfer
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read a zone transfer setting
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1378,6 +1527,7 @@ paths:
       operationId: putZoneTransfer
       x-object: zoneTransfer
       tags: [config]
+      x-role: editor
       summary: Create or replace a zone transfer setting
       description: |
         Lets secondaries fetch the zones by AXFR and IXFR. Meridian manages their serials from then on.
@@ -1403,6 +1553,7 @@ paths:
       operationId: deleteZoneTransfer
       x-object: zoneTransfer
       tags: [config]
+      x-role: editor
       summary: Delete a zone transfer setting
       description: Secondaries keep their copies until these expire. Serials do not fall back.
       parameters:
@@ -1418,6 +1569,8 @@ paths:
     get:
       operationId: listTransfers
       tags: [zones]
+      x-role: viewer
+      x-class: cluster
       summary: Show the secondaries of transferred zones
       description: |
         Combines what all reachable nodes know: the serial that each secondary last answered, and its last transfer.
@@ -1436,6 +1589,8 @@ paths:
       operationId: listDrillPlans
       x-object: drillPlan
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: List drill plans
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1450,6 +1605,8 @@ paths:
       operationId: getDrillPlan
       x-object: drillPlan
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read a drill plan
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1462,6 +1619,7 @@ paths:
       operationId: putDrillPlan
       x-object: drillPlan
       tags: [config]
+      x-role: editor
       summary: Create or replace a drill plan
       description: |
         Running drills keep the plan they started with.
@@ -1487,6 +1645,7 @@ paths:
       operationId: deleteDrillPlan
       x-object: drillPlan
       tags: [config]
+      x-role: editor
       summary: Delete a drill plan
       description: Running drills keep the plan they started with.
       parameters:
@@ -1502,6 +1661,8 @@ paths:
     get:
       operationId: listDrills
       tags: [drills]
+      x-role: viewer
+      x-poll: drills
       summary: List drill runs
       parameters:
         - {name: open, in: query, description: 'Only runs that have not ended.', schema: {type: boolean}}
@@ -1521,6 +1682,8 @@ paths:
     post:
       operationId: startDrill
       tags: [drills]
+      x-role: operator
+      x-class: drill
       summary: Start a drill or a real failover
       description: |
         Only one drill can act on a cluster at a time; starting another returns `conflict`.
@@ -1546,6 +1709,8 @@ paths:
     get:
       operationId: preflightOutage
       tags: [drills]
+      x-role: viewer
+      x-class: preview
       summary: Run the preflight checks of a simulated outage that has no stored plan
       description: Creates no run and changes nothing. Waits up to 1 second for the other nodes. Needs feature level 14.
       parameters:
@@ -1561,6 +1726,8 @@ paths:
     get:
       operationId: preflightDrill
       tags: [drills]
+      x-role: viewer
+      x-class: preview
       summary: Run a drill's preflight checks and preview which clients would move
       description: Creates no run and changes nothing. Waits up to 1 second for the other nodes.
       responses:
@@ -1573,6 +1740,8 @@ paths:
     get:
       operationId: previewFailover
       tags: [drills]
+      x-role: viewer
+      x-class: preview
       summary: Preview a plan as a real failover
       description: Changes nothing, and needs no leader. Waits up to 1 second for the other nodes.
       parameters:
@@ -1587,6 +1756,9 @@ paths:
     get:
       operationId: getDrill
       tags: [drills]
+      x-role: viewer
+      x-class: status
+      x-poll: drills
       summary: Read a run, with its steps and timeline
       parameters: [{$ref: '#/components/parameters/Until'}, {$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1600,6 +1772,8 @@ paths:
     post:
       operationId: abortDrill
       tags: [drills]
+      x-role: operator
+      x-class: control
       summary: Abort a drill
       description: Atomically ends the drill's drains and simulated outages. It does not undo the effects of webhooks. The drains of a real failover stay.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -1611,6 +1785,8 @@ paths:
     post:
       operationId: retryDrillStep
       tags: [drills]
+      x-role: operator
+      x-class: control
       summary: Retry the step at which a real failover is paused
       description: A webhook gets a new Idempotency-Key, and the response warns if an earlier call may have acted. An admin can add `X-Override`.
       parameters:
@@ -1626,6 +1802,8 @@ paths:
     post:
       operationId: skipDrillStep
       tags: [drills]
+      x-role: operator
+      x-class: control
       summary: Skip a step of a real failover
       description: The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a step that is running. A call of its webhook may then still act.
       parameters:
@@ -1640,6 +1818,8 @@ paths:
     post:
       operationId: approveDrill
       tags: [drills]
+      x-role: operator
+      x-class: control
       summary: Approve a waiting drill
       description: You cannot approve a run that you started, or approve twice.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -1650,6 +1830,8 @@ paths:
     get:
       operationId: listIncidents
       tags: [seeing]
+      x-role: viewer
+      x-class: cluster
       summary: List incidents
       description: |
         Lists what real failures did to clients in the last 90 days, including incidents that have not ended.
@@ -1671,6 +1853,8 @@ paths:
     get:
       operationId: getIncident
       tags: [seeing]
+      x-role: viewer
+      x-class: cluster
       summary: Read an incident
       responses:
         '200':
@@ -1682,6 +1866,9 @@ paths:
     get:
       operationId: getAvailability
       tags: [seeing]
+      x-role: viewer
+      x-class: cluster
+      x-wide: true
       summary: Read a service's availability
       description: |
         Returns the time that the service spent in each state, by the probes' findings, and what its automatic failovers cost.
@@ -1698,6 +1885,8 @@ paths:
     get:
       operationId: listReports
       tags: [drills]
+      x-role: viewer
+      x-poll: reports
       summary: List reports
       parameters:
         - {name: kind, in: query, description: 'Only reports of this kind.', schema: {type: string, enum: [drill, failover]}}
@@ -1720,6 +1909,7 @@ paths:
     get:
       operationId: getReport
       tags: [drills]
+      x-role: viewer
       summary: Read a report
       description: 'Returns JSON, Markdown (`Accept: text/markdown`), a self-contained page with a chart of the steps (`Accept: text/html`), or JUnit XML for a CI system (`Accept: application/xml`).'
       responses:
@@ -1737,6 +1927,8 @@ paths:
     get:
       operationId: listDrafts
       tags: [drafts]
+      x-role: viewer
+      x-poll: drafts
       summary: List drafts
       parameters:
         - {name: open, in: query, description: 'Only drafts that are neither published nor withdrawn.', schema: {type: boolean}}
@@ -1752,6 +1944,7 @@ paths:
     post:
       operationId: createDraft
       tags: [drafts]
+      x-role: editor
       summary: Create a draft
       description: |
         Saves a change for review without applying it.
@@ -1772,6 +1965,9 @@ paths:
     get:
       operationId: getDraft
       tags: [drafts]
+      x-role: viewer
+      x-class: preview
+      x-poll: preview
       summary: Read a draft and preview its effect
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1783,6 +1979,7 @@ paths:
     put:
       operationId: putDraft
       tags: [drafts]
+      x-role: editor
       summary: Replace the content of a draft
       description: Bases the draft on the current state and discards its reviews.
       parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}, {$ref: '#/components/parameters/X-Override'}]
@@ -1798,6 +1995,7 @@ paths:
     delete:
       operationId: withdrawDraft
       tags: [drafts]
+      x-role: editor
       summary: Withdraw a draft
       description: Also ends the draft's canary.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -1809,6 +2007,7 @@ paths:
     post:
       operationId: reviewDraft
       tags: [drafts]
+      x-role: editor
       summary: Approve or reject a draft
       description: |
         You cannot approve your own draft.
@@ -1827,6 +2026,7 @@ paths:
     post:
       operationId: publishDraft
       tags: [drafts]
+      x-role: editor
       summary: Publish a draft
       description: |
         Applies the draft atomically.
@@ -1840,6 +2040,7 @@ paths:
     post:
       operationId: startCanary
       tags: [drafts]
+      x-role: editor
       summary: Start a canary rollout of a draft
       description: |
         The chosen nodes serve the draft until the canary ends.
@@ -1857,6 +2058,7 @@ paths:
     delete:
       operationId: endCanary
       tags: [drafts]
+      x-role: editor
       summary: Stop a canary and roll its nodes back
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
       responses:
@@ -1867,6 +2069,8 @@ paths:
       operationId: listPlaces
       x-object: place
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: List places
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1882,6 +2086,8 @@ paths:
       operationId: getPlace
       x-object: place
       tags: [config]
+      x-role: viewer
+      x-poll: config
       summary: Read a place
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1894,6 +2100,7 @@ paths:
       operationId: putPlace
       x-object: place
       tags: [config]
+      x-role: editor
       summary: Create or replace a place
       description: |
         The body can be up to 4 MiB, and its name must match the path.
@@ -1918,6 +2125,7 @@ paths:
       operationId: deletePlace
       x-object: place
       tags: [config]
+      x-role: editor
       summary: Delete a place
       description: Returns `conflict` if other objects refer to it, and names them.
       parameters:
@@ -1933,6 +2141,8 @@ paths:
     get:
       operationId: listNotifications
       tags: [notifications]
+      x-role: viewer
+      x-class: cluster
       summary: List notification receivers and their status
       description: Covers the time since the current leader was elected.
       responses:
@@ -1942,6 +2152,8 @@ paths:
     get:
       operationId: listDeliveries
       tags: [notifications]
+      x-role: viewer
+      x-class: cluster
       summary: List notification deliveries
       description: The leader's last 500 messages since its election, newest first. Includes retries and failures.
       parameters: [{$ref: '#/components/parameters/Newest'}]
@@ -1954,6 +2166,8 @@ paths:
       operationId: getNotification
       x-object: notification
       tags: [notifications]
+      x-role: viewer
+      x-poll: config
       summary: Read a notification receiver
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -1966,6 +2180,7 @@ paths:
       operationId: putNotification
       x-object: notification
       tags: [notifications]
+      x-role: editor
       summary: Create or replace a notification receiver
       description: |
         The body can be up to 4 MiB, and its name must match the path.
@@ -1990,6 +2205,7 @@ paths:
       operationId: deleteNotification
       x-object: notification
       tags: [notifications]
+      x-role: editor
       summary: Delete a notification receiver
       description: Returns `conflict` if other objects refer to it, and names them.
       parameters:
@@ -2005,6 +2221,8 @@ paths:
     post:
       operationId: testNotification
       tags: [notifications]
+      x-role: operator
+      x-class: slow
       summary: Send a test notification
       description: The leader makes one attempt. Any alert that the test opens is resolved immediately. A failed delivery also returns 200; check `status`.
       parameters: [{name: name, in: path, required: true, description: The name of the receiver., schema: {type: string}, example: oncall}]
@@ -2015,6 +2233,7 @@ paths:
     get:
       operationId: explain
       tags: [seeing]
+      x-role: viewer
       summary: Explain a client's DNS answer
       parameters:
         - {name: name, in: query, required: true, description: The DNS name to query., schema: {type: string}, example: www.example.com}
@@ -2050,6 +2269,8 @@ paths:
     post:
       operationId: explainDraft
       tags: [seeing]
+      x-role: viewer
+      x-class: plan
       summary: Explain a client's DNS answer under a proposed configuration
       description: Simulates merging the document in the body into the configuration. Changes nothing.
       parameters:
@@ -2092,6 +2313,8 @@ paths:
     get:
       operationId: getAnswers
       tags: [seeing]
+      x-role: viewer
+      x-wide: true
       summary: Show where each country's clients go
       description: |
         Uses this node's state and geographic data.
@@ -2118,6 +2341,8 @@ paths:
     get:
       operationId: getCapacity
       tags: [seeing]
+      x-role: viewer
+      x-class: plan
       summary: Predict the loads after losing a region or provider
       description: |
         Scales the clients' weights to the reported loads. A prediction that needs a load that was not reported is unknown.
@@ -2136,6 +2361,8 @@ paths:
     post:
       operationId: planCapacity
       tags: [seeing]
+      x-role: viewer
+      x-class: plan
       summary: Predict the loads after a loss, with a draft document
       description: Like GET, but as if the document in the body were merged into the configuration. Changes nothing.
       parameters:
@@ -2157,6 +2384,7 @@ paths:
     get:
       operationId: lookupPlace
       tags: [seeing]
+      x-role: viewer
       summary: Locate an IP address
       description: |
         Uses this node's geographic data and overrides.
@@ -2173,6 +2401,7 @@ paths:
     get:
       operationId: listCities
       tags: [seeing]
+      x-role: viewer
       summary: Search for cities
       description: |
         Searches the built-in list from GeoNames (CC BY 4.0): cities of 100,000 people or more, and the three largest of each country.
@@ -2190,6 +2419,7 @@ paths:
     get:
       operationId: listPoints
       tags: [seeing]
+      x-role: viewer
       summary: List the coordinates of regions
       description: Returns coordinates for every region that has a place, including airport codes and cloud regions. The ETag is the configuration's revision.
       responses:
@@ -2202,6 +2432,9 @@ paths:
     get:
       operationId: listControls
       tags: [controls]
+      x-role: viewer
+      x-class: status
+      x-poll: controls
       summary: List controls
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -2213,6 +2446,10 @@ paths:
     post:
       operationId: createControl
       tags: [controls]
+      x-role: operator
+      x-scoped: true
+      x-break-glass: true
+      x-class: drain
       summary: Create a control
       description: |
         Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
@@ -2246,6 +2483,8 @@ paths:
     get:
       operationId: listTargets
       tags: [controls]
+      x-role: viewer
+      x-class: status
       summary: List what a control can apply to
       description: An IP address is a target too, but is not listed. This request never waits for large reads, as `GET /config` may.
       responses:
@@ -2258,6 +2497,8 @@ paths:
     get:
       operationId: listEndedDrains
       tags: [controls]
+      x-role: viewer
+      x-class: status
       summary: List the drains that ended with their endpoints
       description: |
         A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
@@ -2275,6 +2516,9 @@ paths:
     get:
       operationId: getControl
       tags: [controls]
+      x-role: viewer
+      x-class: status
+      x-poll: controls
       summary: Read a control and its progress
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -2286,6 +2530,10 @@ paths:
     delete:
       operationId: deleteControl
       tags: [controls]
+      x-role: operator
+      x-scoped: true
+      x-break-glass: true
+      x-class: control
       summary: End a drain, share or forced state
       description: |
         Ends the control immediately, or with `over` in ten equal steps, and then deletes it.
@@ -2298,6 +2546,9 @@ paths:
     get:
       operationId: getSafety
       tags: [controls]
+      x-role: viewer
+      x-poll: safety
+      x-wide: true
       summary: Show the status of safety rules and which targets can be drained
       description: |
         In a very large configuration, the drain of each region and provider is not tested.
@@ -2314,6 +2565,9 @@ paths:
     get:
       operationId: listSwitches
       tags: [controls]
+      x-role: viewer
+      x-class: status
+      x-poll: switches
       summary: List switches
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -2328,6 +2582,8 @@ paths:
     put:
       operationId: putSwitch
       tags: [controls]
+      x-role: editor # an operator who may drain must not also be able to open the gate
+      x-class: control
       summary: Turn a switch on or off
       description: |
         Requires the editor role, so that an operator cannot both open a gate and drain.
@@ -2344,6 +2600,8 @@ paths:
     delete:
       operationId: deleteSwitch
       tags: [controls]
+      x-role: editor # an operator who may drain must not also be able to open the gate
+      x-class: control
       summary: Delete a switch
       description: A deleted switch counts as off. You cannot delete a switch that a safety rule uses.
       parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -2354,6 +2612,7 @@ paths:
     get:
       operationId: listWindows
       tags: [controls]
+      x-role: viewer
       summary: List endpoints removed from answers, with their TTL windows
       description: |
         Covers every cause: drains and other controls, verdicts (automatic failover), configuration changes and island mode.
@@ -2371,6 +2630,7 @@ paths:
     get:
       operationId: listPrimaries
       tags: [seeing]
+      x-role: viewer
       summary: List the primary of each database pool
       description: |
         Covers pools whose monitor reports database roles.
@@ -2384,6 +2644,10 @@ paths:
     put:
       operationId: putObservations
       tags: [controls]
+      x-role: observer
+      x-scoped: true
+      x-class: feed
+      x-fleet: true
       summary: Submit client observations
       description: |
         Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
@@ -2410,6 +2674,8 @@ paths:
     get:
       operationId: getVerdict
       tags: [controls]
+      x-role: viewer
+      x-class: status
       summary: Ask whether a drained target can be powered off
       description: This is the control's `verdict`, by a threshold of your own.
       parameters:
@@ -2424,6 +2690,7 @@ paths:
     get:
       operationId: listSources
       tags: [measured]
+      x-role: viewer
       summary: List the sources of traffic data
       responses:
         '200':
@@ -2433,6 +2700,8 @@ paths:
     delete:
       operationId: forgetSource
       tags: [measured]
+      x-role: operator
+      x-scoped: true
       summary: Forget a source of traffic data
       description: Drains no longer wait for the source, until it reports again. A sidecar is forgotten with its logs. It needs feature level 13.
       parameters:
@@ -2446,6 +2715,9 @@ paths:
     get:
       operationId: getProbeTraits
       tags: [controls]
+      x-role: observer
+      x-scoped: true
+      x-class: poll
       summary: Learn how to recognize probes in an access log
       parameters:
         - {name: service, in: query, description: 'The service that the log is for, to check that it exists.', schema: {type: string}, example: www.example.com}
@@ -2459,6 +2731,8 @@ paths:
     get:
       operationId: getDrained
       tags: [controls]
+      x-role: drain-status
+      x-class: poll
       summary: Tell a server whether to close its connections
       description: |
         A server polls this to learn when to close its clients' connections. A token with the drain-status role can call nothing else.
@@ -2475,6 +2749,9 @@ paths:
     post:
       operationId: checkInSidecar
       tags: [measured]
+      x-role: sidecar
+      x-class: poll
+      x-fleet: true
       summary: Report a sidecar's jobs, and learn whether to close connections
       description: |
         Like the other routes under `/sidecar`, this is for `meridian sidecar`, and needs a token with the role sidecar.
@@ -2491,6 +2768,8 @@ paths:
     get:
       operationId: getSites
       tags: [measured]
+      x-role: sidecar
+      x-class: poll
       summary: Learn how clients ask a server, in order to check its logs
       parameters:
         - {name: server, in: query, required: true, description: 'The address or host name of the server, or the ID of one endpoint.', schema: {type: string}, example: 192.0.2.11}
@@ -2503,6 +2782,8 @@ paths:
     post:
       operationId: registerServer
       tags: [config]
+      x-role: sidecar
+      x-class: feed
       summary: Add a server to a pool, as a member of the token's fleet
       description: |
         A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
@@ -2521,6 +2802,8 @@ paths:
     post:
       operationId: drainServer
       tags: [controls]
+      x-role: sidecar
+      x-class: leave
       summary: Drain a server of the token's fleet, and learn whether its clients have left
       description: Repeat the request until `left` is true. Only the first creates a drain, which ends after the server is removed.
       requestBody:
@@ -2535,6 +2818,8 @@ paths:
     post:
       operationId: drainForReboot
       tags: [controls]
+      x-role: sidecar
+      x-class: leave
       summary: Drain a server for a reboot, and learn whether its clients have left
       description: |
         Repeat the request until `left` is true. It drains the server in each pool for which the token has the scope `reboot/POOL`, unless the server is down or drained there, or belongs to the token's fleet.
@@ -2553,6 +2838,8 @@ paths:
     post:
       operationId: returnFromReboot
       tags: [controls]
+      x-role: sidecar
+      x-class: leave
       summary: End a server's drains for a reboot
       description: Ends those that are older than `uptime`, if probes that began since then have passed. Repeat the request while check-ins answer `rebooting`.
       requestBody:
@@ -2567,6 +2854,8 @@ paths:
     post:
       operationId: removeServer
       tags: [config]
+      x-role: sidecar
+      x-class: feed
       summary: Remove a server that the token's fleet has drained
       requestBody:
         required: true
@@ -2580,6 +2869,8 @@ paths:
     get:
       operationId: getResidual
       tags: [controls]
+      x-role: viewer
+      x-class: status
       summary: List clients that still use drained endpoints
       description: |
         Lists clients observed (`PUT /observations`) at drained endpoints after the TTL window closed.
@@ -2599,6 +2890,9 @@ paths:
     get:
       operationId: listLatency
       tags: [measured]
+      x-role: viewer
+      x-class: poll # a feed's command reads before it writes
+      x-poll: latency
       summary: List measured latencies
       description: |
         Sorted alphabetically by subject.
@@ -2619,6 +2913,9 @@ paths:
     put:
       operationId: putLatency
       tags: [measured]
+      x-role: operator
+      x-scoped: true
+      x-class: feed
       summary: Submit measured latencies
       description: |
         Each measurement replaces the one for the same clients and region; others stay.
@@ -2642,6 +2939,8 @@ paths:
     delete:
       operationId: retractLoad
       tags: [measured]
+      x-role: operator
+      x-scoped: true
       summary: Retract a mistaken load
       description: Drops the recorded peaks in which the target's load was above a value, and its current load if that is. It needs feature level 13.
       parameters:
@@ -2656,6 +2955,9 @@ paths:
     get:
       operationId: listLoad
       tags: [measured]
+      x-role: viewer
+      x-class: poll # a feed's command reads before it writes
+      x-poll: load
       summary: List loads
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -2667,6 +2969,9 @@ paths:
     put:
       operationId: putLoad
       tags: [measured]
+      x-role: operator
+      x-scoped: true
+      x-class: feed
       summary: Report load
       description: |
         Each value replaces the load of its target; others stay.
@@ -2687,6 +2992,8 @@ paths:
     get:
       operationId: listSignals
       tags: [measured]
+      x-role: viewer
+      x-poll: signals
       summary: List signals
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -2701,6 +3008,9 @@ paths:
     get:
       operationId: getSignal
       tags: [measured]
+      x-role: viewer
+      x-class: poll # a feed's command reads before it writes
+      x-poll: signals
       summary: Read a signal
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -2712,6 +3022,9 @@ paths:
     put:
       operationId: putSignal
       tags: [measured]
+      x-role: operator
+      x-scoped: true
+      x-class: feed
       summary: Set a signal
       description: |
         Monitors of kind `signal` turn this value into verdicts.
@@ -2735,6 +3048,9 @@ paths:
     delete:
       operationId: deleteSignal
       tags: [measured]
+      x-role: operator
+      x-scoped: true
+      x-class: feed
       summary: Delete a signal
       description: Monitors treat the signal as never set and follow their `whenStale` setting.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -2745,6 +3061,9 @@ paths:
     post:
       operationId: postBeacon
       tags: [measured]
+      x-role: operator
+      x-scoped: true
+      x-class: feed
       summary: Submit one client's latency measurements
       description: |
         Accepts any volume of measurements from browsers and apps.
@@ -2767,6 +3086,9 @@ paths:
     get:
       operationId: listHealth
       tags: [seeing]
+      x-role: viewer
+      x-poll: health
+      x-wide: true
       summary: List endpoint health
       description: |
         Sorted by pool, then in document order.
@@ -2793,6 +3115,9 @@ paths:
     get:
       operationId: listPoolHealth
       tags: [seeing]
+      x-role: viewer
+      x-poll: health
+      x-wide: true
       summary: Count endpoints by pool and state
       description: A compact summary for lists of services or regions, even with many endpoints.
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
@@ -2806,6 +3131,7 @@ paths:
     get:
       operationId: listCertificates
       tags: [seeing]
+      x-role: viewer
       summary: List endpoint certificates
       description: 'Lists the certificates seen by this node''s HTTP and TLS probes. Other nodes may see different ones; GET /health/{endpoint} shows each vantage''s view.'
       parameters:
@@ -2819,6 +3145,9 @@ paths:
     get:
       operationId: getHealth
       tags: [seeing]
+      x-role: viewer
+      x-class: cluster
+      x-poll: health
       summary: Read an endpoint's health and probe results
       description: Waits up to 1 second for the other vantages. Any that do not respond are listed with an error.
       parameters:
@@ -2840,6 +3169,8 @@ paths:
     get:
       operationId: getHealthHistory
       tags: [seeing]
+      x-role: viewer
+      x-class: cluster
       summary: Read an endpoint's health history
       description: |
         Collects history from all nodes, waiting up to 2 seconds.
@@ -2866,6 +3197,9 @@ paths:
     post:
       operationId: probeEndpoint
       tags: [seeing]
+      x-role: operator
+      x-scoped: true
+      x-class: slow
       summary: Probe an endpoint now
       description: |
         Runs the endpoint's monitor once at one vantage, subject to `probing.allow`.
@@ -2891,6 +3225,9 @@ paths:
     post:
       operationId: resumeEndpoint
       tags: [controls]
+      x-role: operator
+      x-scoped: true
+      x-class: control
       summary: Resume an endpoint
       description: |
         A monitor with `resume: manual` keeps a failed endpoint down (`waits: operator`) until you resume it.
@@ -2917,6 +3254,8 @@ paths:
     get:
       operationId: getQueries
       tags: [seeing]
+      x-role: viewer
+      x-class: cluster
       summary: Read sampled DNS queries
       description: |
         Sampling is off until an admin turns it on.
@@ -2935,6 +3274,7 @@ paths:
     put:
       operationId: putQueries
       tags: [seeing]
+      x-role: admin
       summary: Turn sampling on or off
       description: Applies to every reachable node until the time is up or the node restarts. Discards earlier samples. The node that receives the request logs it.
       requestBody:
@@ -2949,6 +3289,8 @@ paths:
     get:
       operationId: getStatus
       tags: [seeing]
+      x-role: viewer
+      x-class: cluster
       summary: Read whether users are all right, and what to do if not
       description: |
         Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
@@ -2967,6 +3309,8 @@ paths:
     get:
       operationId: getStats
       tags: [seeing]
+      x-role: viewer
+      x-class: cluster
       summary: Read traffic and health statistics
       description: |
         Collects from all nodes, waiting up to 1 second.
@@ -2984,6 +3328,9 @@ paths:
     get:
       operationId: getCluster
       tags: [seeing]
+      x-role: viewer
+      x-class: cluster
+      x-poll: members
       summary: Read the cluster status as this node sees it
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -2996,6 +3343,8 @@ paths:
     get:
       operationId: getDebugArchive
       tags: [seeing]
+      x-role: admin
+      x-class: small
       summary: Download this node's profiles for a bug report
       description: |
         Profiles the node, then returns its CPU and heap profiles, goroutines, status and version.
@@ -3012,6 +3361,8 @@ paths:
     get:
       operationId: previewUpgrade
       tags: [seeing]
+      x-role: viewer
+      x-class: plan
       summary: See which clients this version's feature level would move
       responses:
         '200':
@@ -3023,6 +3374,7 @@ paths:
     post:
       operationId: upgradeCluster
       tags: [seeing]
+      x-role: admin
       summary: Activate this version's feature level
       description: |
         Enables the features of this version.
@@ -3039,6 +3391,7 @@ paths:
     post:
       operationId: dismissBypass
       tags: [zones]
+      x-role: operator
       summary: Dismiss the warning that a host or zone leads elsewhere
       description: For a move that was intended. The name raises nothing until it has led to Meridian again.
       parameters:
@@ -3052,6 +3405,7 @@ paths:
     post:
       operationId: resumeDrillSchedules
       tags: [drills]
+      x-role: admin
       summary: Resume scheduled drills after a restore
       description: Restoring another cluster's backup pauses them. The runs that were due meanwhile are left out.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -3062,6 +3416,7 @@ paths:
     post:
       operationId: keepFormerAddress
       tags: [zones]
+      x-role: editor
       summary: Confirm that a node's former address is still right
       description: Nameservers at this address are no longer reported or corrected, until a node has it and leaves it again.
       parameters:
@@ -3075,6 +3430,8 @@ paths:
     post:
       operationId: stepDown
       tags: [seeing]
+      x-role: admin
+      x-class: control
       summary: Move the lead to another node
       description: |
         The leader hands over to another voter, and the response names the new leader.
@@ -3094,6 +3451,7 @@ paths:
     get:
       operationId: getRekey
       tags: [seeing]
+      x-role: admin
       summary: Preview or follow a replacement of the cluster's keys
       description: |
         While a rekey runs, returns only its progress.
@@ -3106,6 +3464,7 @@ paths:
     post:
       operationId: startRekey
       tags: [seeing]
+      x-role: admin
       summary: Replace the cluster's keys
       description: |
         Starts to replace the CA, every member's key and the cluster key. The leader takes the remaining steps.
@@ -3126,6 +3485,8 @@ paths:
     post:
       operationId: confirmStopped
       tags: [seeing]
+      x-role: operator
+      x-class: control
       summary: State that silent nodes are off
       description: |
         TTL windows then count from this statement instead of waiting for the nodes, until those are heard again.
@@ -3147,6 +3508,8 @@ paths:
     delete:
       operationId: removeMember
       tags: [seeing]
+      x-role: admin
+      x-class: control
       summary: Permanently remove a node or agent
       description: |
         Stop a node before you remove it, or set `evict`. Its disk still holds the cluster's keys, so wipe it or rekey.
@@ -3170,6 +3533,8 @@ paths:
     get:
       operationId: streamEvents
       tags: [seeing]
+      x-role: viewer
+      x-class: small
       summary: Stream events
       description: |
         Sends server-sent events: `event` is the type and `data` is an Event in JSON.
@@ -3187,6 +3552,8 @@ paths:
     get:
       operationId: listSecrets
       tags: [secrets]
+      x-role: viewer
+      x-poll: secrets
       summary: List the names of the secrets
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -3200,6 +3567,7 @@ paths:
     put:
       operationId: putSecret
       tags: [secrets]
+      x-role: admin
       summary: Set a secret
       description: The value is encrypted under the cluster's key before it is replicated.
       parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -3213,6 +3581,7 @@ paths:
     delete:
       operationId: deleteSecret
       tags: [secrets]
+      x-role: admin
       summary: Delete a secret
       description: Rejected while the secret is in use.
       parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -3224,6 +3593,7 @@ paths:
     put:
       operationId: bindSecret
       tags: [secrets]
+      x-role: admin
       summary: Limit a secret to some uses and destinations
       description: Replaces the binding. Returns `conflict` if it excludes a current use.
       parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -3236,6 +3606,7 @@ paths:
     delete:
       operationId: unbindSecret
       tags: [secrets]
+      x-role: admin
       summary: Remove a secret's binding
       parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
       responses:
@@ -3245,6 +3616,7 @@ paths:
     get:
       operationId: listSecretAccess
       tags: [secrets]
+      x-role: admin
       summary: List each secret with who could redirect it
       responses:
         '200':
@@ -3256,6 +3628,7 @@ paths:
     get:
       operationId: listTSIGKeys
       tags: [access]
+      x-role: viewer
       summary: List TSIG keys
       description: Returns names and grants, never the secrets.
       responses:
@@ -3267,6 +3640,7 @@ paths:
     post:
       operationId: createTSIGKey
       tags: [access]
+      x-role: admin
       summary: Create or import a TSIG key
       description: A generated secret appears only in this response, so a retry with the same Idempotency-Key returns `conflict`.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -3283,6 +3657,7 @@ paths:
     patch:
       operationId: editTSIGKey
       tags: [access]
+      x-role: admin
       summary: Change a TSIG key's grants or rate limit
       description: Omitted fields stay as they are.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -3295,6 +3670,7 @@ paths:
     delete:
       operationId: deleteTSIGKey
       tags: [access]
+      x-role: admin
       summary: Delete a TSIG key
       description: Returns `conflict` while a zone transfer uses the key.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -3306,6 +3682,7 @@ paths:
     post:
       operationId: rollTSIGKey
       tags: [access]
+      x-role: admin
       summary: Give a TSIG key a new secret
       description: The old secret stays valid until it is retired. Until then, another roll returns `conflict`.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -3322,6 +3699,7 @@ paths:
     post:
       operationId: retireTSIGSecret
       tags: [access]
+      x-role: admin
       summary: Stop accepting a TSIG key's old secret
       description: Does nothing unless the key is rolling.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -3332,6 +3710,8 @@ paths:
     get:
       operationId: listTokens
       tags: [access]
+      x-role: admin
+      x-poll: tokens
       summary: List tokens
       description: Returns names and permissions, never the token values.
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
@@ -3344,6 +3724,7 @@ paths:
     post:
       operationId: createToken
       tags: [access]
+      x-role: admin
       summary: Create a token
       description: |
         The token appears only in this response; Meridian stores just a hash of its 256 random bits.
@@ -3362,6 +3743,7 @@ paths:
     delete:
       operationId: revokeToken
       tags: [access]
+      x-role: admin
       summary: Revoke a token
       description: |
         When the request returns, the token is invalid on every node except those in `unpublished`, which catch up when they reconnect.
@@ -3377,6 +3759,7 @@ paths:
     get:
       operationId: listRevisions
       tags: [history]
+      x-role: viewer
       summary: List revisions, newest first
       description: |
         Every operator change and every control expiry creates a revision.
@@ -3396,6 +3779,8 @@ paths:
     get:
       operationId: getRevision
       tags: [history]
+      x-role: viewer
+      x-class: preview
       summary: Show a revision's changes, field by field
       description: Covers the configuration document and zones. For other objects, see the audit log.
       parameters:
@@ -3411,6 +3796,8 @@ paths:
     get:
       operationId: getRevisionConfig
       tags: [history]
+      x-role: viewer
+      x-class: preview
       summary: Read the configuration at a revision
       responses:
         '200':
@@ -3426,6 +3813,8 @@ paths:
     post:
       operationId: rollback
       tags: [history]
+      x-role: editor
+      x-class: plan
       summary: Roll the configuration and zones back to a revision
       description: |
         Creates a new revision and runs the usual checks: safety rules, references and the mass-deletion limit (`force`).
@@ -3449,6 +3838,8 @@ paths:
     post:
       operationId: undoRevision
       tags: [history]
+      x-role: editor
+      x-scoped: true
       summary: Undo one revision and keep later ones
       description: |
         Restores the configuration objects and record sets that the revision changed, atomically and as a new revision.
@@ -3474,6 +3865,7 @@ paths:
     get:
       operationId: listAudit
       tags: [history]
+      x-role: viewer
       summary: Read the audit log
       description: |
         Lists operator changes, changes rejected while being applied, and control expiries.
@@ -3510,6 +3902,9 @@ paths:
     post:
       operationId: createBackup
       tags: [history]
+      x-role: admin
+      x-class: read
+      x-bulk: true
       summary: Download a backup of the cluster
       description: |
         Returns one file with the configuration document, zones, controls, tokens, users and secrets.
@@ -3532,6 +3927,7 @@ paths:
     put:
       operationId: putPassphrase
       tags: [history]
+      x-role: admin
       summary: Change the passphrase of scheduled backups
       description: |
         Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
@@ -3547,6 +3943,9 @@ paths:
     post:
       operationId: restore
       tags: [history]
+      x-role: admin
+      x-class: plan
+      x-bulk: true
       summary: Restore a backup
       description: |
         The restore is one atomic change: each name switches directly from its old answers to those in the backup.
@@ -3620,6 +4019,7 @@ paths:
     get:
       operationId: listNodeAudit
       tags: [access]
+      x-role: admin
       summary: Read this node's local audit log
       description: |
         Lists rejected requests and break-glass actions, which are stored on this node's disk and not replicated.
@@ -3634,6 +4034,7 @@ paths:
     get:
       operationId: listUsers
       tags: [access]
+      x-role: admin
       summary: List users
       description: Lists password users and their permissions. Passwords and their hashes are never returned.
       responses:
@@ -3645,6 +4046,7 @@ paths:
     post:
       operationId: createUser
       tags: [access]
+      x-role: admin
       summary: Create a user
       description: The node hashes the password with argon2id and encrypts the hash with the cluster's key before replicating it.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -3658,6 +4060,7 @@ paths:
     get:
       operationId: getHoldings
       tags: [access]
+      x-role: admin
       summary: List what a person could keep after leaving
       description: Also works for a user who has been deleted. Expired tokens and disabled users are left out.
       parameters:
@@ -3672,6 +4075,7 @@ paths:
     post:
       operationId: endAccess
       tags: [access]
+      x-role: admin
       summary: End a person's access
       description: |
         Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
@@ -3688,6 +4092,7 @@ paths:
     patch:
       operationId: updateUser
       tags: [access]
+      x-role: admin
       summary: Update a user
       description: |
         Omitted fields stay unchanged, except that setting a role without scopes clears the scopes.
@@ -3702,6 +4107,7 @@ paths:
     delete:
       operationId: deleteUser
       tags: [access]
+      x-role: admin
       summary: Delete a user
       description: The user's sessions end on every node.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -3712,6 +4118,8 @@ paths:
     get:
       operationId: getSession
       tags: [access]
+      x-role: viewer
+      x-class: small
       summary: Identify the caller
       description: Works with any kind of credential.
       responses:
@@ -3722,6 +4130,7 @@ paths:
     post:
       operationId: beginSession
       tags: [access]
+      x-class: small
       security: []
       summary: Log in with a password
       description: |
@@ -3740,6 +4149,8 @@ paths:
     delete:
       operationId: endSession
       tags: [access]
+      x-role: viewer
+      x-class: small
       summary: Log out
       description: Ends the current session on every node.
       responses:
@@ -3749,6 +4160,7 @@ paths:
     post:
       operationId: beginCLILogin
       tags: [access]
+      x-class: small
       security: []
       summary: Begin the log-in of a command line
       description: |
@@ -3764,6 +4176,8 @@ paths:
     post:
       operationId: inspectCLILogin
       tags: [access]
+      x-role: viewer
+      x-class: small
       summary: Show who asked for a code
       description: |
         Works on any node. Needs the cookie of a log-in with a password or OIDC.
@@ -3781,6 +4195,8 @@ paths:
     post:
       operationId: approveCLILogin
       tags: [access]
+      x-role: viewer
+      x-class: small
       summary: Approve the log-in of a command line
       description: |
         Gives whoever asked for the code a session of the caller, with the same `expiresAt` as the caller's.
@@ -3796,6 +4212,7 @@ paths:
     post:
       operationId: collectCLILogin
       tags: [access]
+      x-class: small
       security: []
       summary: Collect the session of a command line
       description: Ask any node once a second until the code expires. After the approval, send the secret like an API token.
@@ -3813,6 +4230,7 @@ paths:
     post:
       operationId: beginTokenSession
       tags: [access]
+      x-class: small
       security: []
       summary: Log in with a token
       description: Works like a password log-in. The session has the token's permissions and ends when the token is revoked or expires. The cookie does not contain the token.
@@ -3828,6 +4246,8 @@ paths:
     put:
       operationId: setOwnPassword
       tags: [access]
+      x-role: viewer
+      x-class: small
       summary: Change your password
       description: Changes the password of the logged-in user and ends their other sessions.
       requestBody:
@@ -3840,6 +4260,7 @@ paths:
     get:
       operationId: getOIDC
       tags: [access]
+      x-role: admin
       summary: Read the OIDC settings
       description: Returns the name of the client secret, never its value.
       responses:
@@ -3851,6 +4272,7 @@ paths:
     put:
       operationId: putOIDC
       tags: [access]
+      x-role: admin
       summary: Configure OIDC log-in
       description: |
         These settings are separate from the configuration document, so that editors cannot grant the admin role.
@@ -3867,6 +4289,7 @@ paths:
     delete:
       operationId: deleteOIDC
       tags: [access]
+      x-role: admin
       summary: Disable OIDC log-in
       description: Existing OIDC sessions end.
       parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -3877,6 +4300,7 @@ paths:
     get:
       operationId: getLoginMethods
       tags: [access]
+      x-class: small
       security: []
       summary: List the available log-in methods
       description: Needs no credentials. Logging in with a token is always available.
@@ -3889,6 +4313,7 @@ paths:
     get:
       operationId: beginOIDC
       tags: [access]
+      x-class: small
       security: []
       summary: Log in with OIDC
       description: Redirects the browser to the provider (authorization code flow with PKCE, state and nonce). The browser must return within 10 minutes, to any node.
@@ -3901,6 +4326,8 @@ paths:
     get:
       operationId: endOIDC
       tags: [access]
+      x-class: small
+      x-any-parameters: true # providers add their own
       security: []
       summary: Complete an OIDC log-in
       description: Starts a session, like a password log-in. Returns `forbidden` if no role mapping matches. Unknown parameters are ignored.

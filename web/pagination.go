@@ -27,7 +27,7 @@ func pageLimit(limit, fallback int) (int, error) {
 }
 
 // listFilter holds the parameters of the lists that grow with a cluster's age. Its zero value selects everything.
-// queryParameters says which of them each route takes.
+// openapi.yaml says which of them each route takes.
 type listFilter struct {
 	open, measured, latest, brief, real bool
 	kind, plan, from                    string

@@ -52,20 +52,6 @@ func callerOf(c *gin.Context) caller {
 	return known
 }
 
-// scopedRoutes lists the writes that a caller with scopes may attempt. Each one either proposes a change, whose scopes
-// package change checks when it applies it, or calls requireScope.
-var scopedRoutes = map[string]bool{
-	"POST /revisions/:revision/undo": true, "PUT /config": true, "POST /changes": true, "POST /changes/probe": true, "PUT /zones/:zone": true, "DELETE /zones/:zone": true,
-	"PUT /zones/:zone/rrsets/:name/:type": true, "DELETE /zones/:zone/rrsets/:name/:type": true,
-	"PUT /regions/:name": true, "DELETE /regions/:name": true, "PUT /pools/:name": true, "DELETE /pools/:name": true,
-	"PUT /pools/:name/endpoints/:endpoint": true, "DELETE /pools/:name/endpoints/:endpoint": true,
-	"PUT /services/:name": true, "DELETE /services/:name": true, "PUT /monitors/:name": true, "DELETE /monitors/:name": true,
-	"PUT /zones/:zone/dnssec": true, "DELETE /zones/:zone/dnssec": true, "POST /zones/:zone/dnssec/rollovers": true,
-	"POST /controls": true, "DELETE /controls/:id": true, "POST /health/:endpoint/resume": true, "POST /health/:endpoint/probe": true,
-	"PUT /latency": true, "PUT /load": true, "PUT /signals/:name": true, "DELETE /signals/:name": true, "POST /beacons": true,
-	"PUT /observations": true, "DELETE /sources": true, "DELETE /load/peaks": true,
-}
-
 // requireScope reports whether all objects are within the caller's scopes, and responds with 403 if not. It is for
 // requests that propose no change, since applying a change checks the scopes anyway.
 func (s *server) requireScope(c *gin.Context, objects ...string) bool {

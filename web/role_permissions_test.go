@@ -52,16 +52,16 @@ func TestEveryRouteRequiresItsRole(t *testing.T) {
 	e := s.newRouter()
 	open := maps.Clone(publicPaths)
 	open["/metrics"] = true
-	seen := map[string]bool{planRoute: true}
+	seen := map[string]bool{}
 	for _, route := range e.Routes() {
 		call := route.Method + " " + strings.TrimPrefix(route.Path, basePath)
 		if open[route.Path] || publicRoutes[call] {
 			continue
 		}
 
-		least, ok := requiredRoles[call]
-		if !ok {
-			t.Errorf("%s has no rule in leastRoles", call)
+		least := operations[call].role
+		if least == "" {
+			t.Errorf("%s has no role", call)
 			continue
 		}
 
@@ -87,9 +87,9 @@ func TestEveryRouteRequiresItsRole(t *testing.T) {
 		}
 	}
 
-	for call := range requiredRoles {
-		if !seen[call] {
-			t.Errorf("leastRoles has %q, which is no route", call)
+	for call, op := range operations {
+		if !op.public && !seen[call] {
+			t.Errorf("operations has %q, which is no route that needs a role", call)
 		}
 	}
 }

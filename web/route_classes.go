@@ -43,76 +43,16 @@ var (
 	metricsClass = &routeClass{what: "requests for metrics", part: 32, objectCost: 512, atOnce: 8, urgent: true}
 )
 
+// smallClass has no queue. Its requests need little memory, or limit it themselves, as logins and profiles do.
 var smallClass = &routeClass{what: "small requests", urgent: true}
 
-// declaredRoutes lists the routes that do not have the default class of classOf. A handler can also move its request to
-// another class.
-var declaredRoutes = map[*routeClass][]string{
-	// These are small, and have no queue. They need little memory, or limit it themselves, as logins and profiles do.
-	smallClass: {
-		"GET /healthz", "GET /readyz", "GET /events", "GET /debug",
-		"GET /", "HEAD /", "GET /assets/*file", "HEAD /assets/*file",
-		"GET /session", "POST /session", "DELETE /session", "POST /session/token", "PUT /session/password",
-		"GET /auth/methods", "GET /auth/oidc/login", "GET /auth/oidc/callback",
-		"POST /auth/cli", "POST /auth/cli/inspect", "POST /auth/cli/approve", "POST /auth/cli/collect",
-	},
-
-	readClass: {"POST /suggestions/service", "POST /suggestions/edit", "POST /suggestions/zone", "POST /backup"},
-	previewClass: {
-		"GET /drafts/:id", "GET /outage-preflight", "GET /drill-plans/:name/preflight", "GET /drill-plans/:name/failover",
-		"GET /revisions/:revision", "GET /revisions/:revision/config",
-	},
-	planClass: {
-		"POST /changes/plan", "POST /changes/probe", "GET /capacity", "POST /capacity", "POST /explain", "POST /suggestions/nameservers",
-		"GET /zones/:zone/signed", "GET /cluster/upgrade", "POST /restore", "POST /revisions/:revision/rollback",
-	},
-	clusterClass: {
-		"GET /cluster", "GET /status", "GET /stats", "GET /queries", "GET /transfers", "GET /notifications", "GET /notifications/deliveries",
-		"GET /health/:endpoint", "GET /health/:endpoint/history", "GET /incidents", "GET /incidents/:id", "GET /services/:name/availability",
-	},
-	slowClass: {"GET /zones/:zone", "GET /zones/:zone/delegation", "POST /health/:endpoint/probe", "POST /notifications/:name/test"},
-	keyClass:  {"POST /zones/:zone/dnssec/export"},
-
-	drainClass: {"POST /controls"},
-	drillClass: {"POST /drills"},
-	statusClass: {
-		"GET /controls", "GET /controls/:id", "GET /controls/:id/verdict", "GET /ended-drains", "GET /residual", "GET /switches",
-		"GET /drills/:id", "GET /targets",
-	},
-	controlClass: {
-		"DELETE /controls/:id", "POST /health/:endpoint/resume", "PUT /switches/:name", "DELETE /switches/:name",
-		"POST /drills/:id/abort", "POST /drills/:id/approve", "POST /cluster/step-down", "DELETE /cluster/members/:node",
-		"POST /cluster/confirm-stopped",
-		"POST /drills/:id/retry", "POST /drills/:id/skip",
-	},
-	feedClass: {
-		"GET /pools/:name/endpoints/:endpoint", "PUT /pools/:name/endpoints/:endpoint", "DELETE /pools/:name/endpoints/:endpoint",
-		"PUT /observations", "POST /beacons", "PUT /load", "PUT /latency",
-		"PUT /signals/:name", "DELETE /signals/:name",
-		"POST /sidecar/register", "POST /sidecar/remove",
-	},
-	leaveClass:   {"POST /sidecar/drain", "POST /sidecar/reboot", "POST /sidecar/return"},
-	pollClass:    {checkInRoute, "GET /sidecar/sites", "GET /drained", "GET /probe-traits", "GET /load", "GET /latency", "GET /signals/:name"}, // a feed's command reads before it writes
-	metricsClass: {"GET /metrics"},
-}
-
-// routeClasses is the inverse of declaredRoutes.
-var routeClasses = func() map[string]*routeClass {
-	classes := map[string]*routeClass{}
-	for class, routes := range declaredRoutes {
-		for _, route := range routes {
-			classes[route] = class
-		}
-	}
-	return classes
-}()
-
-// classOf returns the class of a request. Unless its route is declared, it is charged for the whole configuration.
+// classOf returns the class of a request. Unless its operation names one, it is charged for the whole configuration. A
+// handler can also move its request to another class.
 func classOf(c *gin.Context) *routeClass {
 	if callerOf(c).breakGlass && c.Request.Method != http.MethodGet { // ordinary drains may be waiting for a leader
 		return smallClass
 	}
-	if class, ok := routeClasses[routeOf(c)]; ok {
+	if class := operationOf(c).class; class != nil {
 		return class
 	}
 

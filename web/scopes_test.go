@@ -58,7 +58,7 @@ func newScopedServer(t *testing.T, scopes ...string) *server {
 }
 
 // TestScopesOnEveryRoute makes every write with scopes that do not cover it. A new route rejects callers with scopes
-// until it is in scopedRoutes, and then fails here until it has a request in this test.
+// until it has x-scoped, and then fails here until it has a request in this test.
 func TestScopesOnEveryRoute(t *testing.T) {
 	control := ""
 	for id := range newScopedServer(t, "region/none").cfg.Node.State().Controls.All {
@@ -104,12 +104,12 @@ func TestScopesOnEveryRoute(t *testing.T) {
 
 	for _, route := range newTestServer().newRouter().Routes() {
 		call := route.Method + " " + strings.TrimPrefix(route.Path, basePath)
-		least, ok := requiredRoles[call]
-		if !ok || least == policy.RoleViewer || least == policy.RoleDrainStatus || call == "GET /probe-traits" { // scopes limit only writes
+		least := operations[call].role
+		if least == "" || least == policy.RoleViewer || least == policy.RoleDrainStatus || call == "GET /probe-traits" { // scopes limit only writes
 			continue
 		}
 
-		if !scopedRoutes[call] {
+		if !operations[call].scoped {
 			s := newScopedServer(t, "zone/*", "service/*", "region/*", "pool/*")
 			if w := callAs(s, "ci", route.Method, strings.TrimPrefix(pathParameter.ReplaceAllString(route.Path, "x"), basePath), "{}"); w.Code != http.StatusForbidden {
 				t.Errorf("%s with scopes: %d %s", call, w.Code, w.Body)
@@ -119,7 +119,7 @@ func TestScopesOnEveryRoute(t *testing.T) {
 
 		c, ok := calls[call]
 		if !ok {
-			t.Errorf("%s is in scopedCalls, and no call here shows that it is limited", call)
+			t.Errorf("%s has x-scoped, and no call here shows that it is limited", call)
 			continue
 		}
 
@@ -133,9 +133,9 @@ func TestScopesOnEveryRoute(t *testing.T) {
 		}
 	}
 
-	for call := range scopedRoutes {
-		if least, ok := requiredRoles[call]; !ok || least == policy.RoleAdmin {
-			t.Errorf("scopedCalls has %q, which needs %q", call, least)
+	for call, op := range operations {
+		if op.scoped && (op.role == "" || op.role == policy.RoleAdmin) {
+			t.Errorf("%s has x-scoped, but needs the role %q", call, op.role)
 		}
 	}
 }

@@ -8,17 +8,10 @@ import (
 	"github.com/gin-gonic/gin"
 )
 
-// wideReads lists the routes that visit every service or endpoint, and that an open UI reads again after each verdict.
-var wideReads = map[string]bool{
-	"GET /health": true, "GET /pool-health": true, "GET /servers": true, "GET /answers": true, "GET /safety": true,
-	"GET /services/:name/availability": true,
-}
-
-// yieldToVerdicts is middleware that lets a mass failover go before the routes in wideReads, and before the status of
-// every service.
+// yieldToVerdicts is middleware that lets a mass failover go before the wide reads, and before the status of every
+// service.
 func (s *server) yieldToVerdicts(c *gin.Context) {
-	route := routeOf(c)
-	if wideReads[route] || (route == "GET /status" && c.Query("byService") == "true") {
+	if operationOf(c).wide || (routeOf(c) == "GET /status" && c.Query("byService") == "true") {
 		s.yield(c)
 	}
 }

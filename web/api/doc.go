@@ -20,10 +20,10 @@ import (
 	"net/http"
 )
 
-//go:generate go run ./gen ../openapi.yaml openapi.json
+//go:generate go run ../gen ../openapi.yaml openapi.json
 //go:generate go run github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.9.0 -config oapi-codegen.yaml ../openapi.yaml
 //go:generate go run github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.9.0 -config oapi-codegen-typed.yaml ../openapi.yaml
-//go:generate go run ./gen -optional-headers api.gen.go
+//go:generate go run ../gen -optional-headers api.gen.go
 
 //go:embed openapi.json
 var document []byte

@@ -1,4 +1,4 @@
-// Command gen does the steps of generating package api that oapi-codegen cannot.
+// Command gen does the steps of generating code from openapi.yaml that oapi-codegen cannot.
 //
 //	gen openapi.yaml openapi.json
 //
@@ -7,6 +7,10 @@
 //	gen -optional-headers api.gen.go
 //
 // rewrites the generated client to omit X-Reason, X-Override and X-Document if they are empty.
+//
+//	gen -operations openapi.yaml operations.gen.go
+//
+// writes package web's table of operations.
 package main
 
 import (
@@ -20,9 +24,12 @@ import (
 )
 
 func main() {
-	if os.Args[1] == "-optional-headers" {
+	switch os.Args[1] {
+	case "-optional-headers":
 		makeHeadersOptional(os.Args[2])
-	} else {
+	case "-operations":
+		writeOperations(os.Args[2], os.Args[3])
+	default:
 		convertToJSON(os.Args[1], os.Args[2])
 	}
 }
