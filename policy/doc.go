@@ -2,9 +2,9 @@
 // and the immutable [State] that holds both. Start reading at state.go and config.go. DESIGN.md says how
 // to add a field or an object to the configuration.
 //
-// It knows nothing of sockets, files, clocks or randomness, and imports no package of Meridian but its own leaves, such
-// as dnszone, monitor and zonesign. A published State never changes. To make a new one, call [State.Clone] and modify the
-// clone's trees, which copy only the parts that change.
+// It knows nothing of sockets, files, clocks or randomness, and imports only the groups base and model. A
+// published State never changes. To make a new one, call [State.Clone] and modify the clone's trees,
+// which copy only the parts that change.
 //
 // Times of type int64 are by the state clock unless stated otherwise: nanoseconds, close to Unix time, which the leader
 // advances (see [Header]).
@@ -26,29 +26,13 @@
 //   - database_*.go: the primaries of database pools;
 //   - drill_*.go: the runs of drills, and simulated outages;
 //   - zone_*.go: incoming and outgoing transfers, with their configuration;
-//   - nameservers.go and entry_point.go: the names that lead clients to the cluster;
+//   - nameservers.go and entry_point.go: the names that lead clients to the cluster; certificate.go: certificates from ACME;
 //   - status_*.go: results that nodes compute for the API, and that are not replicated.
 //
-// # Subpackages
+// # Subfolders
 //
-// docs/design.md lists these in the order of their imports. By subject, they are:
-//   - Changing the state: change applies every write, and safety rejects the dangerous ones. impact and
-//     internal/renames work out what else a write affects. feature has the levels, and backup the format of backups.
-//   - The audit log: auditlog defines its entries, and internal/auditscan reads parts of them.
-//   - Holding the state: cowtree and internal/statehash.
-//   - Reading the configuration: document and textfile parse it. units, schedule, location and secrets define its
-//     values, with internal/jsonform and internal/validate.
-//   - Health: monitor has the settings, and health turns probe results into verdicts.
-//   - Answers: steer evaluates steering trees, snapshot compiles the state, and geo locates clients with
-//     data that geo/gen builds.
-//   - Load: feed has the reported latencies and loads, and querystats the query rates. capacity predicts loads, and
-//     shed moves clients away from an overload.
-//   - Whether clients are all right: assess decides it, with internal/grade and internal/whatif. tail decides whether
-//     traffic has left a drained server, and drill runs drills and writes their reports.
-//   - Zones: dnszone holds them, zonefile parses and validates them, and edition makes their versions for secondaries.
-//   - Keys: zonesign, dnskey, keyfile and rollover for DNSSEC; tsigkey for TSIG; acmecert for TLS certificates.
-//   - Text for people: message has what change may store, and apierr the refusals. wording describes activity, and
-//     notification defines events and their receivers. alarm declares the alarms of nodes and of the cluster.
-//   - Memory: budget shares it among requests and transfers, and prefetch gives hints to the processor's cache.
-//     internal/caches holds the process-wide caches.
+// From the bottom up: base has the building blocks, and model the parts of the state that this package imports. zones
+// parses and signs zones, and document the configuration. health turns probes' results into verdicts, answers decides
+// which servers a client gets, writes changes the state, and views describes it for people. All of them are as pure as this
+// package.
 package policy

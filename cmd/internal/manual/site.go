@@ -1,7 +1,8 @@
 // Package manual renders the Markdown in docs/ as a website, for a node to serve or as static files. It adds
 // the help of the commands, a search, and redirects from old addresses.
 //
-// Only main packages import it, so an edit to a page recompiles nothing else.
+// It is given the pages as files, and imports nothing of Meridian. The program in the subfolder reference writes the
+// generated ones.
 package manual
 
 import (

@@ -9,5 +9,7 @@
 // of all input that was not translated. Each field is translated, declared irrelevant or
 // reported, and so is a field that the importer does not know.
 //
+// The subfolder zonecompare compares the answers of the old server with Meridian's. Both may import only policy.
+//
 // Start reading at result_builder.go, then at [Gdnsd], [Route53], [Cloudflare], [Octodns] or [PowerDNS].
 package migrate
