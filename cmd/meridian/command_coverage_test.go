@@ -13,7 +13,7 @@ import (
 // scriptedCommands returns the command lines of the scripts.
 func scriptedCommands(t *testing.T) (commands []string) {
 	t.Helper()
-	files, err := filepath.Glob("test/e2e/testdata/script/*.txtar")
+	files, err := filepath.Glob("../test/e2e/testdata/script/*.txtar")
 	if err != nil || len(files) == 0 {
 		t.Fatal("no scripts", err)
 	}
