@@ -2,17 +2,18 @@ package raftstore
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // callClock is the RPC that requests another member's estimate of the State clock.
-const callClock = "raft.clock"
+var callClock = peer.Call[peer.None, ClockReport]{Name: "raft.clock"}
 
 // These files in Raft's directory each hold a [ClockCheckpoint].
 const (
@@ -69,17 +70,13 @@ func (s *Store) queryClocks(ctx context.Context, servers []Server) []ClockReport
 
 // queryClock requests one member's clock estimate. It returns the zero value if the call fails.
 func (s *Store) queryClock(ctx context.Context, addr string) ClockReport {
-	var t ClockReport
-	answer, err := s.cfg.Calls.Call(ctx, addr, callClock, nil)
-	if err != nil || json.Unmarshal(answer, &t) != nil {
-		return ClockReport{}
-	}
+	t, _ := peer.Ask(ctx, s.cfg.Calls, addr, callClock, peer.None{})
 	return t
 }
 
 // handleClock serves another member's request for this node's clock estimate.
-func (s *Store) handleClock(context.Context, string, []byte) ([]byte, error) {
-	return json.Marshal(s.holder.timekeeper.Report(s.holder.clocks()))
+func (s *Store) handleClock(context.Context, string, peer.None) (ClockReport, error) {
+	return s.holder.timekeeper.Report(s.holder.clocks()), nil
 }
 
 // SyncClock synchronizes this node with the leader's State clock, and saves a checkpoint on disk for the next process.

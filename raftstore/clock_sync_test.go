@@ -109,7 +109,7 @@ func TestClusterDowntimeIsCounted(t *testing.T) {
 // delayedClocks answers clock queries after the delay that each address spells.
 type delayedClocks struct{ Calls }
 
-func (delayedClocks) Call(ctx context.Context, addr, _ string, _ []byte) ([]byte, error) {
+func (delayedClocks) Send(ctx context.Context, addr, _ string, _ []byte) ([]byte, error) {
 	select {
 	case <-time.After(must(time.ParseDuration(addr))):
 		return json.Marshal(ClockReport{Wall: 1})

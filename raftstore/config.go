@@ -27,8 +27,8 @@ type Streams interface {
 
 // Calls is the part of the cluster port that carries RPCs between nodes. *peer.Port implements it.
 type Calls interface {
-	Handle(name string, fn peer.Handler)
-	Call(ctx context.Context, addr, name string, body []byte) ([]byte, error)
+	peer.Registry
+	peer.Sender
 }
 
 // Commit describes one applied log entry, with the resulting state and outcome.

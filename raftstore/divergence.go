@@ -3,7 +3,6 @@ package raftstore
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
@@ -14,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // Raft guarantees that a leader has every entry that was committed in its term or before. Restoring a majority from disk
@@ -26,12 +26,10 @@ var ErrDiverged = errors.New("this node has applied changes that the cluster doe
 // errRewound means that Raft must be reopened, because it would skip the entries that replace some without any effect.
 var errRewound = errors.New("the leader has replaced committed entries, none of which was a change")
 
-const (
-	// callLog asks a leader about its log.
-	callLog = "raft.log"
+const compareRetry = time.Second
 
-	compareRetry = time.Second
-)
+// callLog asks a leader about its log.
+var callLog = peer.Call[logQuery, logReport]{Name: "raft.log"}
 
 // An appliedEntry identifies the last change that a state includes.
 type appliedEntry struct {
@@ -158,43 +156,33 @@ func (s *Store) compareWith(ctx context.Context, inst *instance, leader leadersh
 }
 
 // askLeader makes callLog.
-func (s *Store) askLeader(ctx context.Context, inst *instance, leader leadership, index uint64) (report logReport, err error) {
+func (s *Store) askLeader(ctx context.Context, inst *instance, leader leadership, index uint64) (logReport, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout)
 	defer cancel()
 
 	addr := s.currentAddr(Server{ID: string(leader.id), Addr: string(leader.addr)})
-	query, _ := json.Marshal(logQuery{inst.raft.CurrentTerm(), index}) // numbers always encode
-	answer, err := s.cfg.Calls.Call(ctx, addr, callLog, query)
-	if err == nil {
-		err = json.Unmarshal(answer, &report)
-	}
-	return report, err
+	return peer.Ask(ctx, s.cfg.Calls, addr, callLog, logQuery{inst.raft.CurrentTerm(), index})
 }
 
 // handleLog serves callLog. It fails unless this node's log must have all that the caller has applied.
-func (s *Store) handleLog(ctx context.Context, _ string, body []byte) ([]byte, error) {
-	var q logQuery
-	if err := json.Unmarshal(body, &q); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-	}
-
+func (s *Store) handleLog(ctx context.Context, _ string, q logQuery) (logReport, error) {
 	notLeader := apierr.Errorf(apierr.NotLeader, "this node is not the current leader")
 	inst := s.running.Load()
 	if inst == nil {
-		return nil, notLeader
+		return logReport{}, notLeader
 	}
 
 	// If the caller has seen a later term, this node may have been deposed, unless it can still commit.
 	term := inst.raft.CurrentTerm()
 	if inst.raft.State() != raft.Leader || (term < q.Term && inst.barrier(ctx, s.cfg.WatchInterval) != nil) {
-		return nil, notLeader
+		return logReport{}, notLeader
 	}
 
 	report, err := await(ctx, inst, func() (logReport, error) { return inst.describeLog(q.Index), nil })
 	if err != nil || inst.raft.State() != raft.Leader || inst.raft.CurrentTerm() != term {
-		return nil, notLeader
+		return logReport{}, notLeader
 	}
-	return json.Marshal(report)
+	return report, nil
 }
 
 // describeLog returns the end of the log, and the checksum of an entry. One that a raft snapshot covers counts as

@@ -2,7 +2,6 @@ package raftstore
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -17,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // halt stops nodes, which will start from their states as if they had journals.
@@ -121,7 +121,7 @@ func TestNodeAheadOfRestoredMajority(t *testing.T) {
 			ahead := c.nodes[0]
 			if tc.silent {
 				for _, nd := range c.nodes[1:] {
-					nd.port.Handle(callLog, nil)
+					nd.port.Register(callLog.Spec, nil)
 				}
 			}
 
@@ -217,10 +217,8 @@ func TestOnlyCurrentLeaderIsProof(t *testing.T) {
 		cfg.WatchInterval = 5 * time.Second // it also limits the leader's commit, which a busy machine delays
 	})
 	leader, followers := c.leader(), c.followers()
-	ask := func(nd *testNode, term uint64) (r logReport, err error) {
-		answer, err := nd.store.handleLog(context.Background(), "", must(json.Marshal(logQuery{term, leader.store.State().Index})))
-		_ = json.Unmarshal(answer, &r)
-		return r, err
+	ask := func(nd *testNode, term uint64) (logReport, error) {
+		return nd.store.handleLog(context.Background(), "", logQuery{term, leader.store.State().Index})
 	}
 
 	if _, err := ask(followers[0], 0); apierr.KindOf(err) != apierr.NotLeader {
@@ -288,8 +286,8 @@ func TestRestoredLeaderInTheSameTerm(t *testing.T) {
 			var compared atomic.Bool
 			c.play(history{100, 0}, "lost", voter)
 			store := voter.store
-			voter.port.Handle(callLog, func(ctx context.Context, from string, body []byte) ([]byte, error) {
-				report, err := store.handleLog(ctx, from, body)
+			peer.Handle(voter.port, callLog, func(ctx context.Context, from string, q logQuery) (logReport, error) {
+				report, err := store.handleLog(ctx, from, q)
 				compared.CompareAndSwap(false, err == nil)
 				return report, err
 			})

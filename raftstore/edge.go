@@ -2,12 +2,13 @@ package raftstore
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // edgePatience is how many heartbeat timeouts an edge waits before it gives up on its leader. It starts no election, so
@@ -67,7 +68,6 @@ func (s *Store) isFollowedBy(ctx context.Context, v Server) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.LeaderWait)
 	defer cancel()
 
-	var p progress
-	answer, err := s.cfg.Calls.Call(ctx, s.currentAddr(v), callStatus, nil)
-	return err == nil && json.Unmarshal(answer, &p) == nil && p.Leader == s.cfg.ServerID
+	p, err := peer.Ask(ctx, s.cfg.Calls, s.currentAddr(v), callStatus, peer.None{})
+	return err == nil && p.Leader == s.cfg.ServerID
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // leaderTerm is one term in which this node is the leader.
@@ -41,8 +43,8 @@ func (s *Store) watchLeadership(ctx context.Context, inst *instance) {
 	defer s.stepDown()
 
 	s.resumeClock()
-	s.cfg.Calls.Handle(callClock, s.handleClock)
-	defer s.cfg.Calls.Handle(callClock, nil)
+	peer.Handle(s.cfg.Calls, callClock, s.handleClock)
+	defer s.cfg.Calls.Register(callClock.Spec, nil)
 
 	for {
 		select {

@@ -2,20 +2,18 @@ package raftstore
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // Each voter calls the others regularly, and counts the calls that are late. TCP hides a lost packet, but not the time
 // that it takes to send it again. The calls are small and touch neither the log nor a disk, so they measure the link
 // and not the load.
 const (
-	callLinks = "raft.links"
-
 	linkInterval = 500 * time.Millisecond  // from the start of one call to the next
 	linkTimeout  = 1500 * time.Millisecond // for one call
 	linkWindow   = 20                      // the calls that a link is judged by
@@ -23,6 +21,9 @@ const (
 	retransmitDelay = 200 * time.Millisecond // the least that Linux waits before it sends a packet again
 	slowRoundTrip   = 600 * time.Millisecond // late on any link: twice the round trip that the defaults suit
 )
+
+// callLinks asks a voter for its progress and links.
+var callLinks = peer.Call[peer.None, linkReport]{Name: "raft.links"}
 
 // linkReport is a voter's reply to callLinks.
 type linkReport struct {
@@ -229,12 +230,11 @@ func (s *Store) measureLink(ctx context.Context, v Server) {
 	defer cancel()
 
 	began := time.Now()
-	answer, err := s.cfg.Calls.Call(ctx, s.currentAddr(v), callLinks, nil)
+	report, err := peer.Ask(ctx, s.cfg.Calls, s.currentAddr(v), callLinks, peer.None{})
 	took := time.Since(began)
 
-	var report linkReport
 	switch {
-	case err == nil && json.Unmarshal(answer, &report) == nil:
+	case err == nil:
 		s.links.record(v.ID, took, false, &report)
 		s.links.learnStepAside(report.SteppedAside)
 	case apierr.KindOf(err) == apierr.NotFound: // its store is not running, but the refusal crossed the link all the same
@@ -245,8 +245,8 @@ func (s *Store) measureLink(ctx context.Context, v Server) {
 }
 
 // handleLinks serves another voter's request for this node's progress and links.
-func (s *Store) handleLinks(context.Context, string, []byte) ([]byte, error) {
+func (s *Store) handleLinks(context.Context, string, peer.None) (linkReport, error) {
 	r := linkReport{progress: s.progress(), Late: s.links.lateCalls(), SteppedAside: s.links.sinceStepAside(), Disk: s.writes.speed()}
 	r.Outgoing, r.Links = s.links.states(s.cfg.ServerID)
-	return json.Marshal(r)
+	return r, nil
 }

@@ -2,7 +2,6 @@ package raftstore
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"sync"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // The conditions for promoting a nonvoter, and the timeouts of membership calls.
@@ -43,16 +43,19 @@ func (s *Store) Remove(ctx context.Context, id string) error {
 	return s.proposeMembership(ctx, memberChange{"remove", id, ""})
 }
 
+// callMember passes a membership change to the leader.
+var callMember = peer.Call[memberChange, peer.None]{
+	Name: "raft.member",
+	Malformed: func(from string, err error) error {
+		return apierr.Errorf(apierr.Invalid, "a request from node %s to change the cluster's membership cannot be read: %v", from, err)
+	},
+}
+
 // proposeMembership sends a membership change to the leader, retrying until WriteTimeout. All such changes are
 // idempotent, so it can retry after an unknown outcome.
 func (s *Store) proposeMembership(ctx context.Context, m memberChange) error {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout)
 	defer cancel()
-
-	body, err := json.Marshal(m)
-	if err != nil {
-		return err
-	}
 
 	for {
 		changed := s.changed.wait()
@@ -62,7 +65,7 @@ func (s *Store) proposeMembership(ctx context.Context, m memberChange) error {
 			if addr, id := inst.raft.LeaderWithID(); id == raft.ServerID(s.cfg.ServerID) {
 				failed = s.applyMembership(ctx, inst, m)
 			} else if addr != "" {
-				_, failed = s.cfg.Calls.Call(ctx, string(addr), callMember, body)
+				_, failed = peer.Ask(ctx, s.cfg.Calls, string(addr), callMember, m)
 			}
 		}
 
@@ -115,20 +118,16 @@ func (s *Store) applyMembership(ctx context.Context, inst *instance, m memberCha
 }
 
 // handleMembership serves a membership change that another node forwarded.
-func (s *Store) handleMembership(ctx context.Context, from string, body []byte) ([]byte, error) {
-	var m memberChange
-	if err := json.Unmarshal(body, &m); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "a request from node %s to change the cluster's membership cannot be read: %v", from, err)
-	}
+func (s *Store) handleMembership(ctx context.Context, from string, m memberChange) (peer.None, error) {
 	if !slices.Contains([]string{"nonvoter", "voter", "remove"}, m.Op) || m.ID == "" || (m.Addr == "" && m.Op != "remove") {
-		return nil, apierr.Errorf(apierr.Invalid, "node %s sent a malformed request to change the cluster's membership: %+v", from, m)
+		return peer.None{}, apierr.Errorf(apierr.Invalid, "node %s sent a malformed request to change the cluster's membership: %+v", from, m)
 	}
 
 	inst := s.running.Load()
 	if inst == nil {
-		return nil, apierr.Errorf(apierr.NotLeader, "Raft is not running on this node")
+		return peer.None{}, apierr.Errorf(apierr.NotLeader, "Raft is not running on this node")
 	}
-	return nil, s.applyMembership(ctx, inst, m)
+	return peer.None{}, s.applyMembership(ctx, inst, m)
 }
 
 // progress is a node's replication progress, as reported to other nodes.
@@ -149,9 +148,12 @@ func (s *Store) progress() progress {
 	return progress{st.Leader, st.LastLog, st.Applied, st.LastContact, st.Problem, stopped}
 }
 
-// handleStatus serves another node's request for this node's progress.
-func (s *Store) handleStatus(context.Context, string, []byte) ([]byte, error) {
-	return json.Marshal(s.progress())
+// callStatus asks a node for its progress.
+var callStatus = peer.Call[peer.None, progress]{Name: "raft.status"}
+
+// handleStatus serves callStatus.
+func (s *Store) handleStatus(context.Context, string, peer.None) (progress, error) {
+	return s.progress(), nil
 }
 
 // promotionTracker records since when each nonvoter has kept up with the leader.
@@ -182,9 +184,8 @@ func (s *Store) PromotableNonvoters(ctx context.Context) []Server {
 	caughtUp := make([]bool, len(candidates))
 	for i, server := range candidates {
 		group.Go(func() {
-			answer, err := s.cfg.Calls.Call(ctx, server.Addr, callStatus, nil)
-			var p progress
-			caughtUp[i] = err == nil && json.Unmarshal(answer, &p) == nil && s.isCaughtUp(p, inst.raft.LastIndex())
+			p, err := peer.Ask(ctx, s.cfg.Calls, server.Addr, callStatus, peer.None{})
+			caughtUp[i] = err == nil && s.isCaughtUp(p, inst.raft.LastIndex())
 		})
 	}
 

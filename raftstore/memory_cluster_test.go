@@ -26,13 +26,13 @@ type memoryCalls struct {
 	fns  map[string]peer.Handler
 }
 
-func (m *memoryCalls) Handle(name string, fn peer.Handler) {
+func (m *memoryCalls) Register(spec peer.Spec, fn peer.Handler) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.fns[name] = fn
+	m.fns[spec.Name] = fn
 }
 
-func (m *memoryCalls) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
+func (m *memoryCalls) Send(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
 	other, ok := m.all.Load(addr)
 	if !ok {
 		return nil, apierr.Errorf(apierr.Unavailable, "no node at %s", addr)

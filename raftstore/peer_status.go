@@ -2,8 +2,8 @@ package raftstore
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
+
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // LeaderContactTimeout is how long a node counts as having a leader after its last contact with one.
@@ -19,13 +19,9 @@ type Standing struct {
 
 // QueryStatus requests the Raft status of the node at addr.
 func QueryStatus(ctx context.Context, c Calls, addr string) (Standing, error) {
-	answer, err := c.Call(ctx, addr, callStatus, nil)
+	p, err := peer.Ask(ctx, c, addr, callStatus, peer.None{})
 	if err != nil {
 		return Standing{}, err
-	}
-	var p progress
-	if err := json.Unmarshal(answer, &p); err != nil {
-		return Standing{}, fmt.Errorf("the node at %s gives an answer that cannot be read: %w", addr, err)
 	}
 	return Standing{Led: p.Leader != "" && p.Contact < LeaderContactTimeout, Last: p.Last, Stopped: p.Stopped}, nil
 }

@@ -2,7 +2,6 @@ package raftstore
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -14,13 +13,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
-)
-
-// The names of the RPCs between stores.
-const (
-	callPropose = "raft.propose"
-	callMember  = "raft.member"
-	callStatus  = "raft.status"
 )
 
 // localApplyTimeout bounds how long Propose waits for this node to apply an entry that the leader has committed.
@@ -319,16 +311,27 @@ func (s *Store) forward(ctx context.Context, inst *instance, addr string, e chan
 	return s.sendEntry(ctx, addr, callPropose, e)
 }
 
-// sendEntry passes an entry to another node in the named call, and classifies errors as tryPropose does.
-func (s *Store) sendEntry(ctx context.Context, addr, call string, e change.Entry) (policy.Outcome, error) {
-	answer, err := s.cfg.Calls.Call(ctx, addr, call, e.Bytes())
-	var o policy.Outcome
+// callPropose passes an entry to the leader.
+var callPropose = peer.Call[proposal, policy.Outcome]{Name: "raft.propose", Malformed: peer.KeepError}
+
+// A proposal is an entry on its way to another node.
+type proposal struct{ change.Entry }
+
+func (p proposal) MarshalBinary() ([]byte, error) { return p.Bytes(), nil }
+
+func (p *proposal) UnmarshalBinary(body []byte) (err error) {
+	p.Entry, err = change.ParseEntry(body)
+	return err
+}
+
+// sendEntry passes an entry to another node in a call, and classifies errors as tryPropose does.
+func (s *Store) sendEntry(ctx context.Context, addr string, call peer.Call[proposal, policy.Outcome], e change.Entry) (policy.Outcome, error) {
+	o, err := peer.Ask(ctx, s.cfg.Calls, addr, call, proposal{e})
 	switch {
 	case err == nil:
-		if err := json.Unmarshal(answer, &o); err != nil {
-			return o, &unknownOutcomeError{fmt.Errorf("the leader's answer cannot be read: %w", err)}
-		}
 		return o, nil
+	case errors.Is(err, peer.ErrBadReply):
+		return o, &unknownOutcomeError{err}
 	case peer.IsUnsent(err):
 		return o, apierr.Errorf(apierr.NotLeader, "%v", err)
 	case apierr.KindOf(err) == apierr.Unavailable:
@@ -358,16 +361,8 @@ func (s *Store) cancelOnLeaderChange(ctx context.Context, inst *instance, addr s
 }
 
 // handlePropose commits an entry that another node forwarded. It never forwards it again.
-func (s *Store) handlePropose(ctx context.Context, _ string, body []byte) ([]byte, error) {
-	e, err := change.ParseEntry(body)
-	if err != nil {
-		return nil, err
-	}
-	o, err := s.proposeAsLeader(ctx, e)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(o)
+func (s *Store) handlePropose(ctx context.Context, _ string, p proposal) (policy.Outcome, error) {
+	return s.proposeAsLeader(ctx, p.Entry)
 }
 
 // awaitLocalApply waits briefly until this node has applied a committed index, so that clients can read their own

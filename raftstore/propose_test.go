@@ -60,7 +60,7 @@ func TestForwardedBodyIsNotEncodedAgain(t *testing.T) {
 
 	data := bytes.Replace(must(change.Encode(putMember("odd", "odd"))), []byte(`"cluster":`), odd, 1)
 	from := c.followers()[0]
-	if _, err := from.port.Call(t.Context(), c.leader().cfg.LocalAddr, callPropose, data); err != nil {
+	if _, err := from.port.Send(t.Context(), c.leader().cfg.LocalAddr, callPropose.Name, data); err != nil {
 		t.Fatal(err)
 	}
 

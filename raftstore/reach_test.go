@@ -22,12 +22,12 @@ type blockedCalls struct {
 	blocked *sync.Map
 }
 
-func (c blockedCalls) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
+func (c blockedCalls) Send(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
 	if _, ok := c.blocked.Load([2]string{c.self, addr}); ok {
 		<-ctx.Done()
 		return nil, apierr.Errorf(apierr.Unavailable, "no answer")
 	}
-	return c.Calls.Call(ctx, addr, name, body)
+	return c.Calls.Send(ctx, addr, name, body)
 }
 
 // linkCluster is three voters in virtual time, led by the first, whose links can break.

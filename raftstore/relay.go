@@ -2,23 +2,23 @@ package raftstore
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/writes/change"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
+// callRelay passes an entry to a voter that passes it on to the leader.
+//
 // On a lossy link, a follower can go without heartbeats for many seconds while the other voters still get theirs. It
 // then knows no leader, and sends its changes through one of them.
-const (
-	callRelay = "raft.relay"
+var callRelay = peer.Call[proposal, policy.Outcome]{Name: "raft.relay", Malformed: peer.KeepError}
 
-	// maxRelaySilence limits how long a node may do so after its last contact with a leader. The node checks
-	// callers' tokens against its own state, so that must be recent.
-	maxRelaySilence = 30 * time.Second
-)
+// maxRelaySilence limits how long a node may use callRelay after its last contact with a leader. The node checks
+// callers' tokens against its own state, so that must be recent.
+const maxRelaySilence = 30 * time.Second
 
 // A relay is a voter that can pass changes on to the leader.
 type relay struct {
@@ -70,18 +70,13 @@ func (s *Store) reachableLeader() string {
 }
 
 // handleRelay passes another node's entry on to the leader. It never uses a further relay.
-func (s *Store) handleRelay(ctx context.Context, _ string, body []byte) ([]byte, error) {
-	e, err := change.ParseEntry(body)
-	if err != nil {
-		return nil, err
-	}
-
-	o, err := s.tryPropose(ctx, e, true)
+func (s *Store) handleRelay(ctx context.Context, _ string, p proposal) (policy.Outcome, error) {
+	o, err := s.tryPropose(ctx, p.Entry, true)
 	switch {
 	case errors.As(err, new(*unknownOutcomeError)):
-		return nil, err
+		return o, err
 	case err != nil: // the leader may only have rejected this node, so the sender should go on trying
-		return nil, apierr.Errorf(apierr.NotLeader, "%v", err)
+		return o, apierr.Errorf(apierr.NotLeader, "%v", err)
 	}
-	return json.Marshal(o)
+	return o, nil
 }

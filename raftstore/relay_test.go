@@ -9,7 +9,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // cutRaftLink stops Raft's own messages between two stores of a memory cluster. Their calls still get through.
@@ -30,8 +32,8 @@ func TestChangeIsRelayedAfterLosingTheLeader(t *testing.T) {
 		stores, _ := newLossyCluster(t)
 		leader, far := stores[0], stores[2]
 		cutRaftLink(leader, far)
-		leader.cfg.Calls.Handle(callRelay, nil)
-		leader.cfg.Calls.Handle(callLinks, nil)
+		leader.cfg.Calls.Register(callRelay.Spec, nil)
+		leader.cfg.Calls.Register(callLinks.Spec, nil)
 		leader.links.noteStepAside() // so that it keeps the lead
 		eventually(t, "the loss of the leader", func() bool { return far.Status().Leader == "" })
 
@@ -41,11 +43,11 @@ func TestChangeIsRelayedAfterLosingTheLeader(t *testing.T) {
 
 		// The first reply is lost.
 		middle, calls := stores[1], 0
-		middle.cfg.Calls.Handle(callRelay, func(ctx context.Context, from string, body []byte) ([]byte, error) {
-			answer, err := middle.handleRelay(ctx, from, body)
+		peer.Handle(middle.cfg.Calls, callRelay, func(ctx context.Context, from string, p proposal) (policy.Outcome, error) {
+			answer, err := middle.handleRelay(ctx, from, p)
 			calls++
 			if calls == 1 {
-				return nil, apierr.Errorf(apierr.Unavailable, "no answer")
+				return policy.Outcome{}, apierr.Errorf(apierr.Unavailable, "no answer")
 			}
 			return answer, err
 		})
@@ -70,7 +72,7 @@ func TestCutOffNodeUsesNoRelay(t *testing.T) {
 		far := stores[2]
 		for _, other := range stores[:2] {
 			cutRaftLink(other, far)
-			other.cfg.Calls.Handle(callLinks, nil)
+			other.cfg.Calls.Register(callLinks.Spec, nil)
 		}
 		eventually(t, "the loss of the leader", func() bool { return far.Status().Leader == "" })
 
@@ -83,7 +85,7 @@ func TestRefusalDoesNotSettleAnEarlierAttempt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stores, _ := newLossyCluster(t)
 		kind := apierr.Unavailable
-		stores[0].cfg.Calls.Handle(callPropose, func(context.Context, string, []byte) ([]byte, error) {
+		stores[0].cfg.Calls.Register(callPropose.Spec, func(context.Context, string, []byte) ([]byte, error) {
 			err := apierr.Errorf(kind, "no")
 			kind = apierr.Conflict
 			return nil, err

@@ -3,7 +3,6 @@ package raftstore
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
@@ -13,11 +12,10 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 const (
-	callStepDown = "raft.step-down"
-
 	// A leader steps aside if badLink of the last linkWindow calls are late on its links to a majority, and at most
 	// goodLink are on another voter's. A loss of 3% in each direction makes about one call late, and 30% about ten.
 	badLink  = 6
@@ -269,6 +267,14 @@ func (s *Store) StepDown(ctx context.Context, from, to string) (leader string, e
 	}
 }
 
+// callStepDown asks the leader to hand over. The request is the successor's ID, which may be empty.
+var callStepDown = peer.Call[string, peer.None]{
+	Name: "raft.step-down",
+	Malformed: func(_ string, err error) error {
+		return apierr.Errorf(apierr.Invalid, "a request to step down cannot be read: %v", err)
+	},
+}
+
 // requestStepDown asks the leader in st, once, to hand over.
 func (s *Store) requestStepDown(ctx context.Context, st Status, to string) error {
 	inst := s.running.Load()
@@ -276,12 +282,8 @@ func (s *Store) requestStepDown(ctx context.Context, st Status, to string) error
 		return apierr.Errorf(apierr.NotLeader, "Raft is not running on this node")
 	}
 
-	body, err := json.Marshal(to)
-	if err != nil {
-		return err
-	}
 	if st.Leader == s.cfg.ServerID {
-		_, err = s.handleStepDown(ctx, st.Leader, body)
+		_, err := s.handleStepDown(ctx, st.Leader, to)
 		return err
 	}
 
@@ -289,38 +291,33 @@ func (s *Store) requestStepDown(ctx context.Context, st Status, to string) error
 	defer cancel()
 	go s.cancelOnLeaderChange(ctx, inst, st.LeaderAddr, cancel)
 
-	_, err = s.cfg.Calls.Call(ctx, st.LeaderAddr, callStepDown, body)
+	_, err := peer.Ask(ctx, s.cfg.Calls, st.LeaderAddr, callStepDown, to)
 	if apierr.KindOf(err) == apierr.NotFound { // its store is not running
 		return apierr.Errorf(apierr.NotLeader, "%v", err)
 	}
 	return err
 }
 
-// handleStepDown serves a request that this leader hand over. The body holds the successor's ID, which may be empty.
-func (s *Store) handleStepDown(ctx context.Context, _ string, body []byte) ([]byte, error) {
-	var to string
-	if err := json.Unmarshal(body, &to); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "a request to step down cannot be read: %v", err)
-	}
-
+// handleStepDown serves callStepDown.
+func (s *Store) handleStepDown(ctx context.Context, _, to string) (peer.None, error) {
 	inst := s.running.Load()
 	if inst == nil || inst.raft.State() != raft.Leader {
-		return nil, apierr.Errorf(apierr.NotLeader, "this node is not the leader")
+		return peer.None{}, apierr.Errorf(apierr.NotLeader, "this node is not the leader")
 	}
 	if pool := switchingPool(s.State()); pool != "" {
-		return nil, apierr.Errorf(apierr.Conflict, "the database of pool %s is being switched over, which a new leader would not continue; try again when that has ended (see meridian get primaries)", pool)
+		return peer.None{}, apierr.Errorf(apierr.Conflict, "the database of pool %s is being switched over, which a new leader would not continue; try again when that has ended (see meridian get primaries)", pool)
 	}
 
 	next, err := s.chooseSuccessor(ctx, inst, to)
 	if err != nil {
-		return nil, err
+		return peer.None{}, err
 	}
 
 	s.log.Info("handing over on request", "to", s.label(next.ID))
 	if err := s.handOver(ctx, inst, next); err != nil {
-		return nil, apierr.Errorf(apierr.Unavailable, "%s did not take over: %v", s.label(next.ID), err)
+		return peer.None{}, apierr.Errorf(apierr.Unavailable, "%s did not take over: %v", s.label(next.ID), err)
 	}
-	return nil, nil
+	return peer.None{}, nil
 }
 
 // chooseSuccessor returns the voter to, or the best one if to is empty. It asks the voter first, because writes wait
@@ -363,10 +360,9 @@ func (s *Store) checkCaughtUp(ctx context.Context, inst *instance, v Server) err
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.LeaderWait)
 	defer cancel()
 
-	var p progress
-	answer, err := s.cfg.Calls.Call(ctx, v.Addr, callStatus, nil)
+	p, err := peer.Ask(ctx, s.cfg.Calls, v.Addr, callStatus, peer.None{})
 	switch {
-	case err != nil || json.Unmarshal(answer, &p) != nil:
+	case err != nil:
 		return errors.New(s.label(v.ID) + " cannot be reached")
 	case p.Problem != "" || p.Applied+maxPromotionLag < inst.raft.LastIndex():
 		return errors.New(s.label(v.ID) + " has not caught up")

@@ -19,11 +19,11 @@ type lossyCalls struct {
 	count atomic.Int64
 }
 
-func (c *lossyCalls) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
+func (c *lossyCalls) Send(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
 	if lossy := c.lossy.Load(); (lossy == addr || lossy == c.self) && c.count.Add(1)%4 < 2 {
 		time.Sleep(2 * retransmitDelay)
 	}
-	return c.Calls.Call(ctx, addr, name, body)
+	return c.Calls.Send(ctx, addr, name, body)
 }
 
 // newLossyCluster starts three voters in virtual time, with n0 as the leader. lossy selects the node with bad links.

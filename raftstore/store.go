@@ -18,6 +18,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // Store is one node's replica of the state, with its Raft server.
@@ -72,16 +73,16 @@ func Open(cfg Config) (*Store, error) {
 // directory open, if a hanging disk keeps it from stopping within 5 s, or with [ErrDiverged].
 func (s *Store) Run(ctx context.Context) error {
 	s.raftLogger.stop.run.Store(&ctx)
-	s.cfg.Calls.Handle(callPropose, s.handlePropose)
-	s.cfg.Calls.Handle(callRelay, s.handleRelay)
-	s.cfg.Calls.Handle(callMember, s.handleMembership)
-	s.cfg.Calls.Handle(callStatus, s.handleStatus)
-	s.cfg.Calls.Handle(callLinks, s.handleLinks)
-	s.cfg.Calls.Handle(callStepDown, s.handleStepDown)
-	s.cfg.Calls.Handle(callLog, s.handleLog)
+	peer.Handle(s.cfg.Calls, callPropose, s.handlePropose)
+	peer.Handle(s.cfg.Calls, callRelay, s.handleRelay)
+	peer.Handle(s.cfg.Calls, callMember, s.handleMembership)
+	peer.Handle(s.cfg.Calls, callStatus, s.handleStatus)
+	peer.Handle(s.cfg.Calls, callLinks, s.handleLinks)
+	peer.Handle(s.cfg.Calls, callStepDown, s.handleStepDown)
+	peer.Handle(s.cfg.Calls, callLog, s.handleLog)
 	defer func() {
-		for _, name := range []string{callPropose, callRelay, callMember, callStatus, callLinks, callStepDown, callLog} {
-			s.cfg.Calls.Handle(name, nil)
+		for _, spec := range []peer.Spec{callPropose.Spec, callRelay.Spec, callMember.Spec, callStatus.Spec, callLinks.Spec, callStepDown.Spec, callLog.Spec} {
+			s.cfg.Calls.Register(spec, nil)
 		}
 	}()
 

@@ -8,7 +8,7 @@ import (
 )
 
 // callClaim takes the channel bindings of the caller's streams, one after the other.
-const callClaim = "claim-streams"
+var callClaim = Call[Raw, None]{Name: "claim-streams"}
 
 const bindingSize = 32
 
@@ -36,16 +36,16 @@ func (s *Streams) Claim(ctx context.Context, addrs []string) {
 
 	var wg sync.WaitGroup
 	for _, addr := range addrs {
-		wg.Go(func() { _, _ = s.port.Call(ctx, addr, callClaim, bindings) })
+		wg.Go(func() { _, _ = Ask(ctx, s.port, addr, callClaim, bindings) })
 	}
 	wg.Wait()
 }
 
 // handleClaim serves callClaim. From then on, a claimed stream is judged by the caller's credentials.
-func (s *Streams) handleClaim(ctx context.Context, _ string, body []byte) ([]byte, error) {
+func (s *Streams) handleClaim(ctx context.Context, _ string, bindings Raw) (None, error) {
 	caller := CallerOf(ctx)
 	claimed := map[string]bool{}
-	for binding := range slices.Chunk(body, bindingSize) {
+	for binding := range slices.Chunk(bindings, bindingSize) {
 		claimed[string(binding)] = true
 	}
 
@@ -57,5 +57,5 @@ func (s *Streams) handleClaim(ctx context.Context, _ string, body []byte) ([]byt
 			c.other = caller
 		}
 	}
-	return nil, nil
+	return None{}, nil
 }

@@ -83,7 +83,7 @@ func New(cfg Config) (*Port, error) {
 	p.streams = newStreams(p)
 	p.calls.init(p)
 	p.join.init()
-	p.Handle(callClaim, p.streams.handleClaim)
+	Handle(p, callClaim, p.streams.handleClaim)
 	return p, nil
 }
 

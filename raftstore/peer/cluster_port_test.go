@@ -91,34 +91,34 @@ func TestCalls(t *testing.T) {
 	a := must(NewAuthority("c1"))
 	p1 := startPort(t, newTestIdentity(t, a, "n1"))
 	p2 := startPort(t, newTestIdentity(t, a, "n2"))
-	p2.Handle("echo", echo)
-	p2.Handle("refuse", func(context.Context, string, []byte) ([]byte, error) {
+	p2.Register(Spec{Name: "echo"}, echo)
+	p2.Register(Spec{Name: "refuse"}, func(context.Context, string, []byte) ([]byte, error) {
 		return nil, &apierr.Error{Kind: apierr.Invalid, Message: "no", Problems: apierr.Problems{{Pointer: "/a", Message: "b"}}}
 	})
-	p2.Handle("plain", func(context.Context, string, []byte) ([]byte, error) { return nil, errors.New("plain") })
-	p2.Handle("panic", func(context.Context, string, []byte) ([]byte, error) { panic("handler") })
+	p2.Register(Spec{Name: "plain"}, func(context.Context, string, []byte) ([]byte, error) { return nil, errors.New("plain") })
+	p2.Register(Spec{Name: "panic"}, func(context.Context, string, []byte) ([]byte, error) { panic("handler") })
 	ctx, addr := t.Context(), p2.Addr().String()
 
 	for range 3 { // the second and third reuse the connection
-		got, err := p1.Call(ctx, addr, "echo", []byte("hello"))
+		got, err := p1.Send(ctx, addr, "echo", []byte("hello"))
 		if err != nil || string(got) != "n1:hello" {
 			t.Fatalf("echo: %q, %v", got, err)
 		}
 	}
-	_, err := p1.Call(ctx, addr, "refuse", nil)
+	_, err := p1.Send(ctx, addr, "refuse", nil)
 	var refusal *apierr.Error
 	if !errors.As(err, &refusal) || refusal.Kind != apierr.Invalid || len(refusal.Problems) != 1 || refusal.Problems[0].Pointer != "/a" {
 		t.Errorf("a refusal came back as %#v", err)
 	}
 	for name, want := range map[string]apierr.Kind{"plain": apierr.Unavailable, "panic": apierr.Unavailable, "unknown": apierr.NotFound} {
-		if _, err := p1.Call(ctx, addr, name, nil); apierr.KindOf(err) != want || IsUnsent(err) {
+		if _, err := p1.Send(ctx, addr, name, nil); apierr.KindOf(err) != want || IsUnsent(err) {
 			t.Errorf("%s: %v (kind %q, unsent %v), want kind %q", name, err, apierr.KindOf(err), IsUnsent(err), want)
 		}
 	}
-	if _, err := p1.Call(ctx, addr, "echo", make([]byte, MaxBody+1)); apierr.KindOf(err) != apierr.Invalid {
+	if _, err := p1.Send(ctx, addr, "echo", make([]byte, MaxBody+1)); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("a call over the limit: %v", err)
 	}
-	big := must(p1.Call(ctx, addr, "echo", make([]byte, MaxBody-3)))
+	big := must(p1.Send(ctx, addr, "echo", make([]byte, MaxBody-3)))
 	if len(big) != MaxBody {
 		t.Errorf("a call of the full size answered %d bytes", len(big))
 	}
@@ -131,7 +131,7 @@ func TestCallEndsWithContext(t *testing.T) {
 	p2 := startPort(t, newTestIdentity(t, a, "n2"))
 	entered := make(chan struct{})
 	ended := make(chan struct{})
-	p2.Handle("hang", func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+	p2.Register(Spec{Name: "hang"}, func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
 		close(entered)
 		<-ctx.Done()
 		close(ended)
@@ -142,7 +142,7 @@ func TestCallEndsWithContext(t *testing.T) {
 		<-entered
 		cancel()
 	}()
-	_, err := p1.Call(ctx, p2.Addr().String(), "hang", nil)
+	_, err := p1.Send(ctx, p2.Addr().String(), "hang", nil)
 	if apierr.KindOf(err) != apierr.Unavailable || IsUnsent(err) || !errors.Is(err, context.Canceled) {
 		t.Errorf("the call ended with %v", err)
 	}
@@ -151,7 +151,7 @@ func TestCallEndsWithContext(t *testing.T) {
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
 	closed := l.Addr().String()
 	_ = l.Close()
-	if _, err := p1.Call(t.Context(), closed, "hang", nil); apierr.KindOf(err) != apierr.Unavailable || !IsUnsent(err) {
+	if _, err := p1.Send(t.Context(), closed, "hang", nil); apierr.KindOf(err) != apierr.Unavailable || !IsUnsent(err) {
 		t.Errorf("calling a closed port: %v, unsent %v", err, IsUnsent(err))
 	}
 }
@@ -163,14 +163,14 @@ func TestCallAfterRestartOfOtherNode(t *testing.T) {
 	addr := "127.66.0.1:0" // no connection originates from this address, so the port stays free across restarts
 	for i := range 3 {
 		p2 := must(New(Config{Listener: must(net.Listen("tcp", addr)), Identity: newTestIdentity(t, a, "n2"), Logger: discardLogger()}))
-		p2.Handle("echo", echo)
+		p2.Register(Spec{Name: "echo"}, echo)
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() { done <- p2.Run(ctx) }()
 		addr = p2.Addr().String()
 		var err error
 		for range 3 { // net/http may use the dead connection before its reader notices
-			if _, err = p1.Call(t.Context(), addr, "echo", []byte("x")); err == nil {
+			if _, err = p1.Send(t.Context(), addr, "echo", []byte("x")); err == nil {
 				break
 			}
 		}
@@ -195,8 +195,8 @@ func TestAuthorityFromTheFuture(t *testing.T) {
 		}
 
 		first := start("n1")
-		first.Handle("echo", echo)
-		if _, err := start("n2").Call(t.Context(), first.Addr().String(), "echo", nil); err != nil {
+		first.Register(Spec{Name: "echo"}, echo)
+		if _, err := start("n2").Send(t.Context(), first.Addr().String(), "echo", nil); err != nil {
 			t.Errorf("%v fast: got %v, want a reply", fast, err)
 		}
 	}
@@ -232,13 +232,13 @@ func TestCertificateMatrix(t *testing.T) {
 	}
 	server := startPort(t, good)
 	var called atomic.Int32
-	server.Handle("echo", func(ctx context.Context, from string, body []byte) ([]byte, error) {
+	server.Register(Spec{Name: "echo"}, func(ctx context.Context, from string, body []byte) ([]byte, error) {
 		called.Add(1)
 		return echo(ctx, from, body)
 	})
 	for _, ago := range []time.Duration{0, NodeLifetime + clockTolerance - time.Minute, time.Minute - clockTolerance - backdate} { // clocks may differ
 		friend := startPort(t, newTestIdentity(t, made(ago), "n2"))
-		if _, err := friend.Call(t.Context(), server.Addr().String(), "echo", nil); err != nil {
+		if _, err := friend.Send(t.Context(), server.Addr().String(), "echo", nil); err != nil {
 			t.Errorf("a good node is refused whose certificate was made %v ago: %v", ago, err)
 		}
 		if conn, err := server.Streams().Dial("", friend.Addr().String(), time.Second); err != nil {
@@ -251,7 +251,7 @@ func TestCertificateMatrix(t *testing.T) {
 	for name, id := range cases {
 		t.Run(name, func(t *testing.T) {
 			bad := startPort(t, id)
-			if _, err := bad.Call(t.Context(), server.Addr().String(), "echo", nil); err == nil {
+			if _, err := bad.Send(t.Context(), server.Addr().String(), "echo", nil); err == nil {
 				t.Error("it may call")
 			}
 
@@ -262,7 +262,7 @@ func TestCertificateMatrix(t *testing.T) {
 				_ = conn.Close()
 			}
 
-			if _, err := server.Call(t.Context(), bad.Addr().String(), "echo", nil); err == nil {
+			if _, err := server.Send(t.Context(), bad.Addr().String(), "echo", nil); err == nil {
 				t.Error("it may be called")
 			}
 			if conn, err := server.Streams().Dial("", bad.Addr().String(), time.Second); err == nil {
@@ -318,11 +318,11 @@ func TestPlainAndForeignBytesAreRefused(t *testing.T) {
 func TestRefusedAndUnexpectedNodes(t *testing.T) {
 	a := must(NewAuthority("c1"))
 	server := startPort(t, newTestIdentity(t, a, "n1"), func(c *Config) { c.Refuse = func(node string) bool { return node == "gone" } })
-	server.Handle("echo", echo)
+	server.Register(Spec{Name: "echo"}, echo)
 
 	gone := startPort(t, newTestIdentity(t, a, "gone"))
 	for range 2 { // on one connection
-		if _, err := gone.Call(t.Context(), server.Addr().String(), "echo", nil); !IsRemoved(err, "gone") || IsRemoved(err, "n2") {
+		if _, err := gone.Send(t.Context(), server.Addr().String(), "echo", nil); !IsRemoved(err, "gone") || IsRemoved(err, "n2") {
 			t.Errorf("a removed node gets %v", err)
 		}
 	}
@@ -344,7 +344,7 @@ func TestRefusedAndUnexpectedNodes(t *testing.T) {
 func TestSilentConnectionsDoNotBlock(t *testing.T) {
 	a := must(NewAuthority("c1"))
 	server := startPort(t, newTestIdentity(t, a, "n1"))
-	server.Handle("echo", echo)
+	server.Register(Spec{Name: "echo"}, echo)
 
 	for range 20 {
 		raw := must(net.Dial("tcp", server.Addr().String()))
@@ -352,7 +352,7 @@ func TestSilentConnectionsDoNotBlock(t *testing.T) {
 	}
 
 	p := startPort(t, newTestIdentity(t, a, "n2"))
-	if _, err := p.Call(t.Context(), server.Addr().String(), "echo", nil); err != nil {
+	if _, err := p.Send(t.Context(), server.Addr().String(), "echo", nil); err != nil {
 		t.Error(err)
 	}
 }
@@ -411,7 +411,7 @@ func TestClusterDiscovery(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	called := make(chan error, 1)
 	go func() {
-		_, err := member.Call(ctx, lost.Addr().String(), "echo", nil)
+		_, err := member.Send(ctx, lost.Addr().String(), "echo", nil)
 		called <- err
 	}()
 

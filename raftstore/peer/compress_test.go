@@ -99,7 +99,7 @@ func TestBadBlocksAreRefused(t *testing.T) {
 func TestCompressionIsNegotiated(t *testing.T) {
 	a := must(NewAuthority("c1"))
 	server := startPort(t, newTestIdentity(t, a, "n1"))
-	server.Handle("echo", echo)
+	server.Register(Spec{Name: "echo"}, echo)
 
 	id := newTestIdentity(t, a, "n2")
 	earlier := server.clientConfig(id, protoCall, "", false)

@@ -46,7 +46,7 @@ func TestRecordedKeys(t *testing.T) {
 	var recorded atomic.Pointer[Identity]
 	recorded.Store(second)
 	judge := startPort(t, newTestIdentity(t, old, "n1"), accepting(&recorded))
-	judge.Handle("echo", echo)
+	judge.Register(Spec{Name: "echo"}, echo)
 
 	for name, tt := range map[string]struct {
 		id   *Identity
@@ -62,12 +62,12 @@ func TestRecordedKeys(t *testing.T) {
 		"an endorsement by another key":         {spliced, false},
 	} {
 		p := startPort(t, tt.id, func(c *Config) { c.Verify = func(Credentials) KeyVerdict { return KeyProven } })
-		p.Handle("echo", echo)
+		p.Register(Spec{Name: "echo"}, echo)
 
-		if _, err := p.Call(t.Context(), judge.Addr().String(), "echo", nil); (err == nil) != tt.want {
+		if _, err := p.Send(t.Context(), judge.Addr().String(), "echo", nil); (err == nil) != tt.want {
 			t.Errorf("%s as the client: error = %v, want success = %v", name, err, tt.want)
 		}
-		if _, err := judge.Call(t.Context(), p.Addr().String(), "echo", nil); (err == nil) != tt.want || IsUntrusted(err) == tt.want {
+		if _, err := judge.Send(t.Context(), p.Addr().String(), "echo", nil); (err == nil) != tt.want || IsUntrusted(err) == tt.want {
 			t.Errorf("%s as the server: error = %v, want success = %v", name, err, tt.want)
 		}
 	}
@@ -80,11 +80,11 @@ func TestOpenConnectionsLoseTrust(t *testing.T) {
 	var recorded atomic.Pointer[Identity]
 	recorded.Store(stolen)
 	judge, thief := startPort(t, newTestIdentity(t, a, "n1"), accepting(&recorded)), startPort(t, stolen)
-	judge.Handle("echo", echo)
-	thief.Handle("echo", echo)
+	judge.Register(Spec{Name: "echo"}, echo)
+	thief.Register(Spec{Name: "echo"}, echo)
 
-	must(thief.Call(t.Context(), judge.Addr().String(), "echo", nil))
-	must(judge.Call(t.Context(), thief.Addr().String(), "echo", nil))
+	must(thief.Send(t.Context(), judge.Addr().String(), "echo", nil))
+	must(judge.Send(t.Context(), thief.Addr().String(), "echo", nil))
 	must(thief.Streams().Dial("n1", judge.Addr().String(), time.Minute))
 	incoming := must(judge.Streams().Accept(t.Context()))
 	outgoing := must(judge.Streams().Dial("n2", thief.Addr().String(), time.Minute))
@@ -92,8 +92,8 @@ func TestOpenConnectionsLoseTrust(t *testing.T) {
 	recorded.Store(successor(t, a, stolen))
 	judge.Reverify()
 
-	_, callIn := thief.Call(t.Context(), judge.Addr().String(), "echo", nil)
-	_, callOut := judge.Call(t.Context(), thief.Addr().String(), "echo", nil)
+	_, callIn := thief.Send(t.Context(), judge.Addr().String(), "echo", nil)
+	_, callOut := judge.Send(t.Context(), thief.Addr().String(), "echo", nil)
 	_, streamIn := incoming.Write([]byte("x"))
 	_, streamOut := outgoing.Write([]byte("x"))
 	if errs := []error{callIn, callOut, streamIn, streamOut}; slices.Contains(errs, nil) {
@@ -110,14 +110,14 @@ func TestRemovedKeyIsTold(t *testing.T) {
 		c.Refuse = func(string) bool { return true }
 		c.Behind = func(id string) bool { return id == "n3" }
 	})
-	judge.Handle(callRejoin, echo)
+	judge.Register(CallRejoin.Spec, echo)
 
-	_, err := startPort(t, newTestIdentity(t, a, "n3")).Call(t.Context(), judge.Addr().String(), callRejoin, nil)
+	_, err := startPort(t, newTestIdentity(t, a, "n3")).Send(t.Context(), judge.Addr().String(), CallRejoin.Name, nil)
 	if err == nil || IsRemoved(err, "n3") {
 		t.Errorf("error = %v, want a failed handshake", err)
 	}
 
-	_, err = startPort(t, newTestIdentity(t, a, "n2")).Call(t.Context(), judge.Addr().String(), callRejoin, nil)
+	_, err = startPort(t, newTestIdentity(t, a, "n2")).Send(t.Context(), judge.Addr().String(), CallRejoin.Name, nil)
 	if !IsRemoved(err, "n2") {
 		t.Errorf("error = %v, want that n2 was removed", err)
 	}
@@ -154,9 +154,9 @@ func TestSponsoredChain(t *testing.T) {
 func TestAnotherAuthorityIsUntrusted(t *testing.T) {
 	old := startPort(t, newTestIdentity(t, must(NewAuthority("c1")), "n1"))
 	rekeyed := startPort(t, newTestIdentity(t, must(NewAuthority("c1")), "n2"))
-	rekeyed.Handle("echo", echo)
+	rekeyed.Register(Spec{Name: "echo"}, echo)
 
-	if _, err := old.Call(t.Context(), rekeyed.Addr().String(), "echo", nil); !IsUntrusted(err) {
+	if _, err := old.Send(t.Context(), rekeyed.Addr().String(), "echo", nil); !IsUntrusted(err) {
 		t.Errorf("error = %v, want one that IsUntrusted recognizes", err)
 	}
 }

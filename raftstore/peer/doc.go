@@ -3,7 +3,7 @@
 //
 // The port accepts only TLS 1.3, and routes connections by ALPN:
 //   - "meridian-raft/1": streams for Raft ([Streams]), with mutual TLS;
-//   - "meridian-call/1": RPCs between members ([Port.Handle], [Port.Call]), with mutual TLS;
+//   - "meridian-call/1": RPCs between members ([Call]), with mutual TLS;
 //   - "meridian-join/1": the exchange in which a new node gets its certificate ([Port.ServeJoin], [Join]);
 //   - "meridian-vacant/1": a check whether a node has no cluster's data ([IsVacant]).
 //

@@ -291,49 +291,21 @@ func writeJoinReply(conn net.Conn, reply JoinReply, err error) {
 	}
 }
 
-// callRejoin is the RPC by which a member asks to be admitted under a new ID.
-const callRejoin = "rejoin"
+// CallRejoin is the call by which a member asks to be admitted under a new ID. The handler gets its former one.
+var CallRejoin = Call[JoinRequest, JoinReply]{
+	Name: "rejoin",
+	Malformed: func(_ string, err error) error {
+		return apierr.Errorf(apierr.Invalid, "the join request cannot be read: %v", err)
+	},
+}
 
 // Rejoin asks the node at addr to readmit this member under the ID in the request. This node's certificate proves its
 // former identity. The error is of kind apierr.NotFound if the other node does not support the call. It is safe to
 // repeat with the same ID.
-func (p *Port) Rejoin(ctx context.Context, addr string, request JoinRequest) (reply JoinReply, err error) {
+func (p *Port) Rejoin(ctx context.Context, addr string, request JoinRequest) (JoinReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-
-	body, err := json.Marshal(request)
-	if err != nil {
-		return reply, err
-	}
-
-	answer, err := p.Call(ctx, addr, callRejoin, body)
-	if err != nil {
-		return reply, err
-	}
-	if err := json.Unmarshal(answer, &reply); err != nil {
-		return reply, fmt.Errorf("reading the response of %s to this node's join request: %w", addr, err)
-	}
-	return reply, nil
-}
-
-// ServeRejoin sets the handler for Rejoin requests; from is the member's former ID. A nil fn removes the handler.
-func (p *Port) ServeRejoin(fn func(ctx context.Context, from string, r JoinRequest) (JoinReply, error)) {
-	if fn == nil {
-		p.Handle(callRejoin, nil)
-		return
-	}
-
-	p.Handle(callRejoin, func(ctx context.Context, from string, body []byte) ([]byte, error) {
-		var request JoinRequest
-		if err := json.Unmarshal(body, &request); err != nil {
-			return nil, apierr.Errorf(apierr.Invalid, "the join request cannot be read: %v", err)
-		}
-		reply, err := fn(ctx, from, request)
-		if err != nil {
-			return nil, err
-		}
-		return json.Marshal(reply)
-	})
+	return Ask(ctx, p, addr, CallRejoin, request)
 }
 
 // writeFrame writes b after its 32-bit length.

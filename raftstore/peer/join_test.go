@@ -42,7 +42,7 @@ func startJoinServer(t *testing.T) (*Port, *Authority, *atomic.Int32) {
 
 func TestJoin(t *testing.T) {
 	server, _, _ := startJoinServer(t)
-	server.Handle("echo", echo)
+	server.Register(Spec{Name: "echo"}, echo)
 	key := must(NewKey())
 	request := JoinRequest{NodeID: "n2", NodeLabel: "second", CSR: must(NewRequest(key, "n2"))}
 
@@ -60,15 +60,15 @@ func TestJoin(t *testing.T) {
 	}
 
 	p := startPort(t, nil)
-	if _, err := p.Call(t.Context(), server.Addr().String(), "echo", nil); apierr.KindOf(err) != apierr.Unavailable {
+	if _, err := p.Send(t.Context(), server.Addr().String(), "echo", nil); apierr.KindOf(err) != apierr.Unavailable {
 		t.Errorf("a call before joining: %v", err)
 	}
-	if _, err := server.Call(t.Context(), p.Addr().String(), "echo", nil); err == nil {
+	if _, err := server.Send(t.Context(), p.Addr().String(), "echo", nil); err == nil {
 		t.Error("a node that has not joined answers calls")
 	}
 
 	p.SetIdentity(id)
-	got, err := p.Call(t.Context(), server.Addr().String(), "echo", []byte("in"))
+	got, err := p.Send(t.Context(), server.Addr().String(), "echo", []byte("in"))
 	if err != nil || string(got) != "n2:in" {
 		t.Errorf("after joining: %q, %v", got, err)
 	}
@@ -82,7 +82,7 @@ func TestJoin(t *testing.T) {
 // A member rejoins under a new ID, and makes all later calls with that ID.
 func TestRejoin(t *testing.T) {
 	server, a, _ := startJoinServer(t)
-	server.Handle("echo", echo)
+	server.Register(Spec{Name: "echo"}, echo)
 	addr := server.Addr().String()
 	key := must(NewKey())
 	was := must(NewIdentity("", "c1", a.Certificate, must(a.Issue(must(NewRequest(key, "n2")), "n2")), key))
@@ -92,7 +92,7 @@ func TestRejoin(t *testing.T) {
 		t.Errorf("a node that does not know the call: %v", err)
 	}
 
-	server.ServeRejoin(func(_ context.Context, from string, r JoinRequest) (JoinReply, error) {
+	Handle(server, CallRejoin, func(_ context.Context, from string, r JoinRequest) (JoinReply, error) {
 		if from != "n2" || r.NodeLabel != "second" {
 			return JoinReply{}, apierr.Errorf(apierr.Conflict, "%s asks for %s", from, r.NodeLabel)
 		}
@@ -106,7 +106,7 @@ func TestRejoin(t *testing.T) {
 	}
 
 	p.SetIdentity(must(NewIdentity("n3", reply.ClusterID, reply.CA, reply.Certificate, key)))
-	if got, err := p.Call(t.Context(), addr, "echo", []byte("in")); err != nil || string(got) != "n3:in" {
+	if got, err := p.Send(t.Context(), addr, "echo", []byte("in")); err != nil || string(got) != "n3:in" {
 		t.Errorf("it calls as %q, %v", got, err)
 	}
 	if _, err := p.Rejoin(t.Context(), addr, request); apierr.KindOf(err) != apierr.Conflict {

@@ -34,7 +34,7 @@ func TestStreamsCutAndMend(t *testing.T) {
 	a := must(NewAuthority("c1"))
 	p1 := startPort(t, newTestIdentity(t, a, "n1"))
 	p2 := startPort(t, newTestIdentity(t, a, "n2"))
-	p1.Handle("echo", echo)
+	p1.Register(Spec{Name: "echo"}, echo)
 	out, in := openStream(t, p1, p2)
 	in2, out2 := openStream(t, p2, p1)
 	if _, err := out.Write([]byte("x")); err != nil {
@@ -60,7 +60,7 @@ func TestStreamsCutAndMend(t *testing.T) {
 		}
 		_ = c.Close()
 	}
-	if _, err := p2.Call(t.Context(), p1.Addr().String(), "echo", nil); err != nil {
+	if _, err := p2.Send(t.Context(), p1.Addr().String(), "echo", nil); err != nil {
 		t.Errorf("Cut took the calls along: %v", err)
 	}
 

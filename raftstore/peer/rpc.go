@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net"
 	"net/http"
 	"strings"
@@ -28,24 +27,25 @@ const idleTimeout = 30 * time.Second
 // callPath is the URL path prefix of calls between members.
 const callPath = "/call/"
 
-// Handler serves a call. from is the ID of the calling node, taken from its certificate.
-type Handler func(ctx context.Context, from string, body []byte) ([]byte, error)
-
 // calls is the port's RPC client and server. Calls are HTTP requests over mutual TLS.
 type calls struct {
 	port   *Port
 	client atomic.Pointer[http.Transport]
-	apart  atomic.Pointer[http.Transport] // for CallApart
+	apart  atomic.Pointer[http.Transport] // for Apart
 
-	mu        sync.RWMutex
-	handlers  map[string]Handler
-	forAgents map[string]bool // names of the calls that agents may make
+	mu       sync.RWMutex
+	handlers map[string]registered // by name
+}
+
+// registered is a call with its handler.
+type registered struct {
+	Spec
+	fn Handler
 }
 
 func (c *calls) init(p *Port) {
 	c.port = p
-	c.handlers = map[string]Handler{}
-	c.forAgents = map[string]bool{}
+	c.handlers = map[string]registered{}
 	c.resetClient()
 }
 
@@ -83,39 +83,37 @@ func (c *calls) close() {
 	c.apart.Load().CloseIdleConnections()
 }
 
-// Handle registers the handler for a call that only nodes may make. It replaces any earlier handler, and nil removes
-// it.
-func (p *Port) Handle(name string, fn Handler) {
+// Register sets the handler of an encoded call; [Handle] is the usual way. It replaces any earlier handler, and nil
+// removes it.
+func (p *Port) Register(spec Spec, fn Handler) {
 	p.calls.mu.Lock()
 	defer p.calls.mu.Unlock()
-	p.calls.handlers = maps.Clone(p.calls.handlers)
-	if fn == nil {
-		delete(p.calls.handlers, name)
-		return
-	}
-	p.calls.handlers[name] = fn
+	p.calls.handlers[spec.Name] = registered{spec, fn}
 }
 
-// HandleForAgents is like Handle, but agents may make the call too.
-func (p *Port) HandleForAgents(name string, fn Handler) {
-	p.Handle(name, fn)
-	p.calls.mu.Lock()
-	defer p.calls.mu.Unlock()
-	p.calls.forAgents = maps.Clone(p.calls.forAgents)
-	p.calls.forAgents[name] = true
+// Forwardable reports whether a call was registered with [Spec.Forwardable].
+func (p *Port) Forwardable(name string) bool { return p.calls.find(name).Forwardable }
+
+// find returns the call with a name, or the zero value.
+func (c *calls) find(name string) registered {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.handlers[name]
 }
 
-// Call makes an RPC to the node at addr and returns the response. If that node rejects the call, the error is its
+// Send makes an encoded call to the node at addr; [Ask] is the usual way. If that node rejects the call, the error is its
 // apierr.Error. If there is no response, the error is of kind apierr.Unavailable, and [IsUnsent] reports whether the
-// request was never sent. Call returns when ctx is done, and takes at most 3 s to connect.
-func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
+// request was never sent. Send returns when ctx is done, and takes at most 3 s to connect.
+func (p *Port) Send(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
 	return callWith(ctx, p.calls.client.Load(), addr, name, body)
 }
 
-// CallApart is like Call, but shares no connection with it. A call that stalls costs its connection, which on a bad link
-// may be impossible to replace.
-func (p *Port) CallApart(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
-	return callWith(ctx, p.calls.apart.Load(), addr, name, body)
+// Apart returns a sender that shares no connection with [Port.Send]. A call that stalls costs its connection, which on a
+// bad link may be impossible to replace.
+func (p *Port) Apart() Sender {
+	return SenderFunc(func(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
+		return callWith(ctx, p.calls.apart.Load(), addr, name, body)
+	})
 }
 
 func callWith(ctx context.Context, client *http.Transport, addr, name string, body []byte) ([]byte, error) {
@@ -188,19 +186,15 @@ func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	if name != CallStatus {
+	if name != StatusName {
 		if err := c.port.screen(r.Context(), from.ID); err != nil {
 			writeError(w, err)
 			return
 		}
 	}
 
-	c.mu.RLock()
-	handlers, forAgents := c.handlers, c.forAgents
-	c.mu.RUnlock()
-
-	fn := handlers[name]
-	if !ok || fn == nil || r.Method != http.MethodPost {
+	call := c.find(name)
+	if !ok || call.fn == nil || r.Method != http.MethodPost {
 		writeError(w, apierr.Errorf(apierr.NotFound, "this node does not support the call %q; it may be starting, or run the previous release", name))
 		return
 	}
@@ -213,12 +207,12 @@ func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	if !c.authorize(w, r, name) { // again, because the caller may have held back the body
 		return
 	}
-	if from.Agent && !forAgents[name] {
+	if from.Agent && !call.ForAgents {
 		writeError(w, apierr.Errorf(apierr.Conflict, "%s is an agent (a member that only runs probes), and the call %q is for nodes only", from.ID, name))
 		return
 	}
 
-	answer, err := c.callHandler(r.Context(), fn, from.ID, name, body)
+	answer, err := c.callHandler(r.Context(), call.fn, from.ID, name, body)
 	if err != nil {
 		writeError(w, err)
 		return
@@ -242,7 +236,7 @@ func (c *calls) authorize(w http.ResponseWriter, r *http.Request, name string) b
 	case p.verdict(from) == KeyRefused:
 		w.Header().Set("Connection", "close")
 		writeError(w, errKeyRefused)
-	case behind && name != callRejoin:
+	case behind && name != CallRejoin.Name:
 		writeError(w, leftBehindError(from.ID))
 	default:
 		return true

@@ -7,9 +7,10 @@ import (
 	"time"
 )
 
-// CallStatus asks a member for its status. Every release serves it, and names its version in the reply. It is the only
-// call that a member which fails [Config.Screen] may make, because two members would otherwise wait for each other.
-const CallStatus = "status"
+// StatusName names the call that asks a member for its status. Every release serves it, and gives its version in the
+// reply. It is the only call that a member which fails [Config.Screen] may make, because two members would otherwise wait
+// for each other.
+const StatusName = "status"
 
 // screen returns an error if the member with an ID is shut out by [Config.Screen].
 func (p *Port) screen(ctx context.Context, id string) error {
@@ -37,14 +38,16 @@ func (p *Port) dialScreened(ctx context.Context, expect, addr, proto string) (*t
 	return conn, expires, nil
 }
 
-// CallUnscreened is like [Port.Call], but does not consult [Config.Screen], which may therefore use it. Unless id is
-// empty, the member at addr must have that ID. The call has a connection of its own.
-func (p *Port) CallUnscreened(ctx context.Context, id, addr, name string, body []byte) ([]byte, error) {
-	client := newClient(id, p.dial)
-	client.DisableKeepAlives = true
-	defer client.CloseIdleConnections() // also ends a dial that ctx has abandoned
+// Unscreened returns a sender that does not consult [Config.Screen], which may therefore use it. Unless id is empty, the
+// member that it calls must have that ID. Each call has a connection of its own.
+func (p *Port) Unscreened(id string) Sender {
+	return SenderFunc(func(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
+		client := newClient(id, p.dial)
+		client.DisableKeepAlives = true
+		defer client.CloseIdleConnections() // also ends a dial that ctx has abandoned
 
-	return callWith(ctx, client, addr, name, body)
+		return callWith(ctx, client, addr, name, body)
+	})
 }
 
 // Disconnect closes the open connections to a member that has begun to fail [Config.Screen].
@@ -53,7 +56,7 @@ func (p *Port) Disconnect(id string) {
 	p.calls.resetClient()
 }
 
-// NewCaller returns a port without a listener, for a process that only uses [Port.CallUnscreened]. It must not be run.
+// NewCaller returns a port without a listener, for a process that only uses [Port.Unscreened]. It must not be run.
 func NewCaller(identity *Identity) *Port {
 	p := &Port{log: slog.New(slog.DiscardHandler)}
 	p.identity.Store(identity)

@@ -28,8 +28,8 @@ func screeningPair(t *testing.T, out *atomic.Bool) (n1, n2 *Port) {
 	n2 = startPort(t, newTestIdentity(t, a, "n2"))
 
 	for _, p := range []*Port{n1, n2} {
-		p.Handle("echo", echo)
-		p.Handle(CallStatus, echo)
+		p.Register(Spec{Name: "echo"}, echo)
+		p.Register(Spec{Name: StatusName}, echo)
 	}
 	return n1, n2
 }
@@ -38,29 +38,29 @@ func TestScreenStopsCalls(t *testing.T) {
 	var out atomic.Bool
 	n1, n2 := screeningPair(t, &out)
 	ctx, addr1, addr2 := t.Context(), n1.Addr().String(), n2.Addr().String()
-	must(n1.Call(ctx, addr2, "echo", nil))
-	must(n2.Call(ctx, addr1, "echo", nil))
+	must(n1.Send(ctx, addr2, "echo", nil))
+	must(n2.Send(ctx, addr1, "echo", nil))
 
 	out.Store(true)
 	n1.Disconnect("n2")
 
 	// An agent would take a conflict for its removal.
-	if _, err := n2.Call(ctx, addr1, "echo", nil); apierr.KindOf(err) != apierr.Unavailable || !strings.Contains(err.Error(), "shut out") {
+	if _, err := n2.Send(ctx, addr1, "echo", nil); apierr.KindOf(err) != apierr.Unavailable || !strings.Contains(err.Error(), "shut out") {
 		t.Errorf("an incoming call: %v, want the reason as an error of kind %s", err, apierr.Unavailable)
 	}
-	if _, err := n2.Call(ctx, addr1, CallStatus, nil); err != nil {
+	if _, err := n2.Send(ctx, addr1, StatusName, nil); err != nil {
 		t.Errorf("an incoming call for the status: %v", err)
 	}
-	if _, err := n1.Call(ctx, addr2, CallStatus, nil); !errors.Is(err, errShutOut) || !IsUnsent(err) {
+	if _, err := n1.Send(ctx, addr2, StatusName, nil); !errors.Is(err, errShutOut) || !IsUnsent(err) {
 		t.Errorf("an outgoing call: %v, want it unsent", err)
 	}
-	if _, err := n1.CallUnscreened(ctx, "n2", addr2, CallStatus, nil); err != nil {
+	if _, err := n1.Unscreened("n2").Send(ctx, addr2, StatusName, nil); err != nil {
 		t.Errorf("an unscreened call: %v", err)
 	}
-	if _, err := n1.CallUnscreened(ctx, "n3", addr2, CallStatus, nil); err == nil {
+	if _, err := n1.Unscreened("n3").Send(ctx, addr2, StatusName, nil); err == nil {
 		t.Error("n2 answered an unscreened call to n3")
 	}
-	if reply, err := NewCaller(n1.Identity()).CallUnscreened(ctx, "", addr2, "echo", nil); string(reply) != "n1:" {
+	if reply, err := NewCaller(n1.Identity()).Unscreened("").Send(ctx, addr2, "echo", nil); string(reply) != "n1:" {
 		t.Errorf("a call without a listener: %q, %v", reply, err)
 	}
 }

@@ -14,54 +14,48 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/stops"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/drains/requests"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/agent"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/health/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/reports/incidents"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/freshness"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/island"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/serving/publish"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/zones/delegation"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/zones/dnsreach"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/zones/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/zones/update"
 	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 	"github.com/meridian-gtm/meridian/web"
 )
 
 // registerPeerHandlers registers the handlers for calls from other members.
 func (n *Node) registerPeerHandlers() {
-	// Agents may make these calls too.
 	assignments := &agent.Assigner{State: n.State, Vantage: n.vantage, Secret: n.secret, Log: n.log}
-	n.port.HandleForAgents("report", n.vantage.HandleReport)
-	n.port.HandleForAgents(vantage.CallUpdate, n.vantage.HandleUpdate)
-	n.port.HandleForAgents("announce", n.members.HandleAnnounce)
-	n.port.HandleForAgents(membership.CallHolder, n.members.HandleHolder)
-	n.port.HandleForAgents("assignment", assignments.HandleAssignment)
-	n.port.HandleForAgents("renew", n.members.HandleRenewAgent)
+	peer.Handle(n.port, vantage.CallReport, n.vantage.HandleReport)
+	peer.Handle(n.port, vantage.CallUpdate, n.vantage.HandleUpdate)
+	peer.Handle(n.port, membership.CallAnnounce, n.members.HandleAnnounce)
+	peer.Handle(n.port, membership.CallHolder, n.members.HandleHolder)
+	peer.Handle(n.port, rpc.CallAssignment, assignments.HandleAssignment)
+	peer.Handle(n.port, membership.CallRenew, n.members.HandleRenewAgent)
 
-	n.port.Handle(freshness.Call, rpc.JSONHandler(n.freshness.Exchange))
-	n.port.Handle(edge.Call, rpc.JSONHandler(n.checkIns.Serve))
-	n.port.Handle(vantage.CallVotes, rpc.JSONHandler(n.votes.Serve))
-	n.port.Handle(island.Call, rpc.JSONHandler(n.island.Exchange))
-	n.port.Handle(incidents.CallSegments, rpc.JSONHandler(n.incidents.Segments))
-	n.port.Handle(incidents.CallStates, rpc.JSONHandler(n.incidents.States))
-	n.port.Handle(requests.Call, rpc.JSONHandler(n.requests.Local))
-	n.port.Handle(pathmtu.Call, pathmtu.Handle)
-	n.port.Handle(delegation.Call, n.entryPoints.HandleLookup)
-	n.port.Handle(stops.Call, rpc.JSONHandler(n.stops.Contacts))
-	n.port.Handle(rpc.CallForward, rpc.ForwardHandler(n.peers, n.State))
-	n.port.Handle("settle", n.confirmer.HandleConfirm)
-	n.port.Handle(dnsreach.CallAnswers, n.dnsReach.HandleAnswers)
-	n.port.Handle("can-sign", func(context.Context, string, []byte) ([]byte, error) {
-		return json.Marshal(n.dns.CheckSigning() == nil)
-	})
-	n.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		return vantage.HandleEvidence(n.vantage.Prober, body)
-	})
-	n.port.Handle("resolve", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		return n.resolver.HandleResolve(ctx, body)
-	})
-	n.port.Handle("probe", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		return vantage.HandleProbe(ctx, n.vantage.Prober, n.vantage.Checks(n.State()).Get, body)
-	})
+	peer.Handle(n.port, freshness.Call, rpc.Plain(n.freshness.Exchange))
+	peer.Handle(n.port, edge.Call, rpc.Plain(n.checkIns.Serve))
+	peer.Handle(n.port, vantage.CallVotes, rpc.Plain(n.votes.Serve))
+	peer.Handle(n.port, island.Call, rpc.Plain(n.island.Exchange))
+	peer.Handle(n.port, incidents.CallSegments, rpc.Plain(n.incidents.Segments))
+	peer.Handle(n.port, incidents.CallStates, rpc.Plain(n.incidents.States))
+	peer.Handle(n.port, requests.Call, rpc.Plain(n.requests.Local))
+	peer.Handle(n.port, pathmtu.Call, pathmtu.Handle)
+	peer.Handle(n.port, delegation.Call, n.entryPoints.HandleLookup)
+	peer.Handle(n.port, stops.Call, rpc.Plain(n.stops.Contacts))
+	peer.Handle(n.port, publish.CallConfirm, n.confirmer.HandleConfirm)
+	peer.Handle(n.port, dnsreach.CallAnswers, n.dnsReach.HandleAnswers)
+	peer.Handle(n.port, dnssec.CallCanSign, rpc.Plain(func(string, *struct{}) bool { return n.dns.CheckSigning() == nil }))
+	peer.Handle(n.port, hostnames.CallResolve, n.resolver.HandleResolve)
 
+	vantage.ServeProber(n.port, n.vantage.Prober, func(id string) *policy.Check { return n.vantage.Checks(n.State()).Get(id) })
 	membership.ServeInstance(n.port, n.members.Instance)
 	n.status.RegisterHandlers(n.port)
 	n.alerting.RegisterHandlers(n.port)
@@ -70,6 +64,9 @@ func (n *Node) registerPeerHandlers() {
 	n.evidence.RegisterHandlers(n.port)
 	n.traffic.RegisterHandlers(n.port)
 	n.demand.RegisterHandlers(n.port)
+
+	// Last, because it forwards only the calls that this node knows.
+	peer.Handle(n.port, rpc.CallForward, rpc.Forwarder{Peers: n.peers, State: n.State, Allowed: n.port.Forwardable}.Serve)
 }
 
 // registerDNSHandlers gives the DNS server its handlers for updates, NOTIFY and transfers.
@@ -95,20 +92,20 @@ func (n *Node) newAPIServer() *http.Server {
 		Fits: n.admission.Check, CallLoginCodes: n.callLoginCodes, Leaderless: n.leaders.Leaderless, BackupKeys: n.dir,
 		Edge: n.cfg.Edge, UnderChart: host.UnderChart(),
 	})
-	n.port.Handle(loginCodesCall, handler.ServeLoginCodes)
+	n.port.Register(loginCodesCall.Spec, handler.ServeLoginCodes)
 
 	server := web.NewServer(handler)
 	web.LimitConns(server, web.ConnLimit(), n.registry)
 	return server
 }
 
-// loginCodesCall is the call in which nodes look for a code of meridian login.
-const loginCodesCall = "login-codes"
+// loginCodesCall is the call in which nodes look for a code of meridian login. Package web owns its contents.
+var loginCodesCall = peer.Call[any, json.RawMessage]{Name: "login-codes"}
 
 // callLoginCodes implements [web.Config.CallLoginCodes].
 func (n *Node) callLoginCodes(ctx context.Context, call any) (replies []json.RawMessage, silent []string) {
 	others := find.Nodes(n.State(), n.peers.Self())
-	for _, r := range rpc.Broadcast[json.RawMessage](ctx, n.peers, others, rpc.SilentAfter, loginCodesCall, call, nil) {
+	for _, r := range rpc.Broadcast(ctx, n.peers, others, rpc.SilentAfter, loginCodesCall, call, nil) {
 		if r.Err != nil {
 			silent = append(silent, r.Node)
 		} else {

@@ -119,8 +119,8 @@ func newNode(cfg Config, opts Options) *Node {
 	n.vantage.Reports.Clock = n.clock
 	n.peers = &rpc.Client{
 		Self: n.id.Get, Silence: n.vantage.Reports.Silence,
-		Call: func(ctx context.Context, addr, name string, in, out any) error {
-			return rpc.CallJSON(ctx, n.port, addr, name, in, out)
+		Exchange: func(ctx context.Context, addr, name string, in, out any) error {
+			return peer.Exchange(ctx, n.port, addr, name, in, out)
 		},
 	}
 

@@ -29,6 +29,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/zones/transfers"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/raftstore"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // Run serves until ctx is done or a new process has replaced this one. It stops the API and Raft first, then the
@@ -211,8 +212,8 @@ func (n *Node) runReporter(ctx context.Context) error {
 		Changed: n.vantage.Prober.Changed(), DeliverLocal: n.vantage.AddReport,
 		Blocked: func() bool { return n.vantage.Prober.Blocked(alarms.StallLimit) },
 		Current: n.vantage.OwnReport,
-		Send: func(ctx context.Context, addr, call string, body []byte) error {
-			_, err := n.port.Call(ctx, addr, call, body)
+		Send: func(ctx context.Context, addr string, call vantage.ReportCall, body []byte) error {
+			_, err := peer.Ask(ctx, n.port, addr, call, body)
 			n.members.CheckRemoved(err, addr)
 			return err
 		},

@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/edge"
@@ -298,36 +299,36 @@ func (j *simJudge) handleCall(ctx context.Context, from *simVantage, addr, name 
 
 	var reply any
 	switch name {
-	case freshness.Call:
+	case freshness.Call.Name:
 		reply = to.freshness.Exchange(from.name, in.(freshness.Progress))
-	case island.Call:
+	case island.Call.Name:
 		reply = to.island.Exchange(from.name, in.(island.Message))
-	case edge.Call:
+	case edge.Call.Name:
 		reply = to.checkIns.Serve(from.name, in.(edge.CheckIn))
-	case vantage.CallVotes:
+	case vantage.CallVotes.Name:
 		reply = to.votes.Serve(from.name, in.(vantage.VotesRequest))
-	case stops.Call:
+	case stops.Call.Name:
 		reply = to.stops.Contacts(from.name, struct{}{})
-	case incidents.CallSegments:
+	case incidents.CallSegments.Name:
 		reply = to.incidents.Segments(from.name, in.(incidents.SegmentsRequest))
-	case "status":
+	case rpc.CallStatus.Name:
 		reply = j.statusOf(to)
-	case "problems":
+	case alerts.CallProblems.Name:
 		reply = to.notifier.OpenProblems()
-	case "window":
+	case window.CallWindows.Name:
 		reply = to.windows.LocalWindows(ctx, in.(window.Request))
-	case "settle":
+	case publish.CallConfirm.Name:
 		reply = to.confirmer.ConfirmLocal(ctx, in.(rpc.ConfirmRequest).Index)
-	case "departures":
+	case window.CallDepartures.Name:
 		reply = to.windows.LocalDepartures()
-	case "led":
+	case window.CallLeaderPeriods.Name:
 		reply = to.windows.LocalLeaderPeriods()
-	case "resolve":
+	case hostnames.CallResolve.Name:
 		reply = to.resolver.Results(ctx, in.([]dnszone.Name))
-	case "evidence":
+	case vantage.CallEvidence.Name:
 		reply = vantage.CollectEvidence(to.vantage.Prober, in.(vantage.EvidenceRequest))
-	case "outside", "residual", "series", "sources": // the simulation has no answer prober and no access logs
-		return nil
+	case window.CallOutside.Name, window.CallResidual.Name, window.CallSeries.Name, window.CallSources.Name:
+		return nil // the simulation has no answer prober and no access logs
 	default:
 		j.t.Errorf("the simulation does not know the call %q", name)
 		return errSimNetwork
@@ -416,7 +417,7 @@ func (j *simJudge) startProcess(v *simVantage, stored *policy.State) {
 	}
 	v.steps = append(n.steps(), n.incidents.Steps()...)
 	n.confirmer.CatchingUp = func() bool { return false } // simLog replaces Raft
-	n.peers.Call = func(ctx context.Context, addr, name string, in, out any) error {
+	n.peers.Exchange = func(ctx context.Context, addr, name string, in, out any) error {
 		return j.handleCall(ctx, v, addr, name, in, out)
 	}
 	j.running.Go(func() { _ = n.journal.Run(v.ctx) })

@@ -213,14 +213,14 @@ func (p *simPort) Mend() {
 	}
 }
 
-func (p *simPort) Handle(name string, fn peer.Handler) {
+func (p *simPort) Register(spec peer.Spec, fn peer.Handler) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.handlers[name] = fn
+	p.handlers[spec.Name] = fn
 }
 
-// Call fails at once if nothing listens at addr. If no response arrives, its outcome is unknown.
-func (p *simPort) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
+// Send fails at once if nothing listens at addr. If no response arrives, its outcome is unknown.
+func (p *simPort) Send(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
 	lost := func(err error) error {
 		return apierr.Errorf(apierr.Unavailable, "call %s to %s got no answer: %v", name, addr, err)
 	}

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -22,6 +21,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/raftstore"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // simNode is one run of a node without DNS, API, probes or certificates, and with a simplified join. The code that
@@ -77,8 +77,8 @@ func (m *simMachine) run(found bool) *simNode {
 	n.journal, err = datadir.OpenJournal(n.data, n.log)
 	simCheck(err)
 	n.port = m.w.net.listen(m.name, n.id, func(id string) bool { return n.state().Removed.Has(id) })
-	n.port.Handle("join", n.handleJoin)
-	n.port.Handle("progress", n.handleProgress)
+	peer.Handle(n.port, simCallJoin, n.handleJoin)
+	peer.Handle(n.port, simCallProgress, n.handleProgress)
 	lasting, stop := context.WithCancel(context.Background())
 	var all, written sync.WaitGroup
 	written.Go(func() { _ = n.journal.Run(lasting) })
@@ -170,8 +170,7 @@ func (n *simNode) member() policy.Member {
 
 // join asks the other machines in turn to admit the node, until one does.
 func (n *simNode) join() bool {
-	body, err := json.Marshal(n.member())
-	simCheck(err)
+	member := n.member()
 	for ; n.ctx.Err() == nil; simSleep(n.ctx, 250*time.Millisecond) {
 		for _, m := range n.m.w.machines {
 			if m == n.m {
@@ -179,7 +178,7 @@ func (n *simNode) join() bool {
 			}
 
 			ctx, cancel := context.WithTimeout(n.ctx, 10*time.Second)
-			_, err := n.port.Call(ctx, m.name, "join", body)
+			_, err := peer.Ask(ctx, n.port, m.name, simCallJoin, member)
 			cancel()
 
 			if err == nil {
@@ -193,30 +192,31 @@ func (n *simNode) join() bool {
 	return false
 }
 
+// These calls stand in for the join exchange and for the status.
+var (
+	simCallJoin     = peer.Call[policy.Member, peer.None]{Name: "join"}
+	simCallProgress = peer.Call[peer.None, membership.Progress]{Name: "progress"}
+)
+
 // handleJoin admits a node, replacing any earlier member on its machine.
-func (n *simNode) handleJoin(ctx context.Context, _ string, body []byte) ([]byte, error) {
+func (n *simNode) handleJoin(ctx context.Context, _ string, next policy.Member) (peer.None, error) {
 	store := n.store.Load()
 	if store == nil {
-		return nil, apierr.Errorf(apierr.Unavailable, "it has not joined itself")
-	}
-
-	var next policy.Member
-	if err := json.Unmarshal(body, &next); err != nil {
-		return nil, err
+		return peer.None{}, apierr.Errorf(apierr.Unavailable, "it has not joined itself")
 	}
 
 	for id, m := range store.State().Members.All {
 		if m.Node == next.Node && id != next.ID {
 			if err := n.expel(ctx, id); err != nil {
-				return nil, err
+				return peer.None{}, err
 			}
 		}
 	}
 
 	if _, err := store.Propose(ctx, change.Change{Actor: "test", Body: change.PutMember{Member: next}}); err != nil {
-		return nil, err
+		return peer.None{}, err
 	}
-	return nil, store.AddNonvoter(ctx, next.ID, next.Cluster)
+	return peer.None{}, store.AddNonvoter(ctx, next.ID, next.Cluster)
 }
 
 // expel removes a member permanently.
@@ -273,26 +273,20 @@ func (n *simNode) servedIndex() uint64 {
 	return n.served.Index
 }
 
-func (n *simNode) handleProgress(context.Context, string, []byte) ([]byte, error) {
+func (n *simNode) handleProgress(context.Context, string, peer.None) (membership.Progress, error) {
 	at := n.state().Position()
 	if at.Index == 0 {
-		return nil, apierr.Errorf(apierr.Unavailable, "it has no state yet")
+		return membership.Progress{}, apierr.Errorf(apierr.Unavailable, "it has no state yet")
 	}
-	return json.Marshal(membership.Progress{At: at})
+	return membership.Progress{At: at}, nil
 }
 
 // fetchProgress asks another node for its progress.
 func (n *simNode) fetchProgress(ctx context.Context, addr string) (membership.Progress, error) {
-	reply, err := n.port.Call(ctx, addr, "progress", nil)
-	if err != nil {
-		if strings.Contains(err.Error(), simRemoved) {
-			n.removed.Store(true)
-		}
-		return membership.Progress{}, err
+	p, err := peer.Ask(ctx, n.port, addr, simCallProgress, peer.None{})
+	if err != nil && strings.Contains(err.Error(), simRemoved) {
+		n.removed.Store(true)
 	}
-
-	var p membership.Progress
-	err = json.Unmarshal(reply, &p)
 	return p, err
 }
 

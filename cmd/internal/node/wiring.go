@@ -126,7 +126,7 @@ func (n *Node) connectIsland() {
 // connectLinks creates the components that notice when the links to other nodes work only in part. It needs the
 // membership manager, and the checker of DNS addresses.
 func (n *Node) connectLinks() {
-	n.paths = &pathmtu.Checker{Others: n.replicationPaths, Send: n.port.CallApart}
+	n.paths = &pathmtu.Checker{Others: n.replicationPaths, Sender: n.port.Apart()}
 	n.split = &split.Watcher{
 		ID: n.id.Get, State: n.State, Snapshot: n.publisher.Snapshot, Opinions: n.vantage.OwnOpinions,
 		Silence: n.vantage.Reports.Silence, Dir: n.dir, Log: n.log,

@@ -4,6 +4,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/edge"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/rekey"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/trust"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // connectKeys connects the components that keep the node's keys, and registers their handlers. It needs the journal, the
@@ -39,8 +40,8 @@ func (n *Node) connectKeys() {
 	n.dir.BorrowOldKey(n.journal.Initial)
 	n.trust.Load(n.journal.Initial)
 
-	n.port.Handle(rekey.CallKey, n.keyring.HandleKey)
-	n.port.HandleForAgents(trust.CallRoster, n.trust.HandleRoster)
-	n.port.HandleForAgents(trust.CallCertify, n.members.HandleCertify)
-	n.port.HandleForAgents(trust.CallRecord, rekey.Registrar{State: n.appliedState, Commit: n.commit}.HandleRecord)
+	peer.Handle(n.port, rekey.CallKey, n.keyring.HandleKey)
+	peer.Handle(n.port, trust.CallRoster, n.trust.HandleRoster)
+	peer.Handle(n.port, trust.CallCertify, n.members.Certify)
+	peer.Handle(n.port, trust.CallRecord, rekey.Registrar{State: n.appliedState, Commit: n.commit}.HandleRecord)
 }

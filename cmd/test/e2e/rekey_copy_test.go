@@ -188,7 +188,7 @@ func (l *rekeyLab) callAs(identity *peer.Identity, node *harness.Process) error 
 	l.background.Go(func() { _ = port.Run(l.T.Context()) })
 
 	harness.Eventually(l.T, time.Minute, "the node accepts or refuses a call", func() error {
-		_, err = port.Call(l.T.Context(), node.ClusterAddr, "status", []byte("{}"))
+		_, err = port.Send(l.T.Context(), node.ClusterAddr, peer.StatusName, []byte("{}"))
 		if _, unanswered := errors.AsType[*peer.CallError](err); unanswered && !peer.IsUntrusted(err) {
 			return err
 		}

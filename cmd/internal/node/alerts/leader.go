@@ -2,34 +2,31 @@ package alerts
 
 import (
 	"context"
-	"encoding/json"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/notify"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/model/notification"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
+var (
+	// callDeliveries asks the leader for each receiver's delivery status.
+	callDeliveries = peer.Call[struct{}, notification.Notifications]{Name: "notified", Malformed: peer.Ignore}
+	// CallProblems asks the leader for the problems that it has notified of.
+	CallProblems = peer.Call[struct{}, []notify.OpenProblem]{Name: "problems", Malformed: peer.Ignore}
+	// callTest has the leader send a test notification to the receiver that it names.
+	callTest = peer.Call[string, notification.Delivery]{Name: "notify"}
+)
+
 // RegisterHandlers registers the calls by which other nodes reach the leader's notifier.
 func (w *Watcher) RegisterHandlers(port *peer.Port) {
-	port.Handle("notified", func(context.Context, string, []byte) ([]byte, error) {
-		return json.Marshal(w.Notifier.Status())
-	})
-	port.Handle("problems", func(context.Context, string, []byte) ([]byte, error) {
-		return json.Marshal(w.Notifier.OpenProblems())
-	})
-	port.Handle("relay-notice", w.serveRelay)
-	port.Handle("notify", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		var name string
-		if err := json.Unmarshal(body, &name); err != nil {
-			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-		}
-
-		d, err := w.Notifier.Test(ctx, name)
-		if err != nil {
-			return nil, err
-		}
-		return json.Marshal(d)
+	peer.Handle(port, callDeliveries, rpc.Plain(func(string, struct{}) notification.Notifications { return w.Notifier.Status() }))
+	peer.Handle(port, CallProblems, rpc.Plain(func(string, struct{}) []notify.OpenProblem { return w.Notifier.OpenProblems() }))
+	peer.Handle(port, callRelay, w.serveRelay)
+	peer.Handle(port, callTest, func(ctx context.Context, _, name string) (notification.Delivery, error) {
+		return w.Notifier.Test(ctx, name)
 	})
 }
 
@@ -48,14 +45,13 @@ func (w *Watcher) leader() (m policy.Member, self bool, err error) {
 }
 
 // Notifications returns the delivery status of each receiver, as the leader knows it.
-func (w *Watcher) Notifications(ctx context.Context) (out notification.Notifications, err error) {
+func (w *Watcher) Notifications(ctx context.Context) (notification.Notifications, error) {
 	m, self, err := w.leader()
 	if err != nil || self {
 		return w.Notifier.Status(), err
 	}
 
-	err = w.Peers.Call(ctx, m.Cluster, "notified", struct{}{}, &out)
-	return out, err
+	return w.Peers.Ask(ctx, m.Cluster, callDeliveries, struct{}{})
 }
 
 // TestNotification has the leader send a test notification to a receiver.
@@ -72,6 +68,5 @@ func (w *Watcher) TestNotification(ctx context.Context, name string) (d notifica
 		return w.Notifier.Test(ctx, name)
 	}
 
-	err = w.Peers.Call(ctx, m.Cluster, "notify", name, &d)
-	return d, err
+	return w.Peers.Ask(ctx, m.Cluster, callTest, name)
 }

@@ -56,8 +56,7 @@ func (w *Watcher) watchProblems(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 		defer cancel()
 
-		var open []notify.OpenProblem
-		if w.Peers.Call(ctx, leader.Cluster, "problems", struct{}{}, &open) == nil {
+		if open, err := w.Peers.Ask(ctx, leader.Cluster, CallProblems, struct{}{}); err == nil {
 			w.Notifier.AdoptProblems(open, time.Now())
 		}
 		return

@@ -2,7 +2,6 @@ package alerts
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"time"
 
@@ -16,6 +15,9 @@ const (
 	relayTimeout     = 15 * time.Second // for one node's attempt at a receiver
 	mailRelayTimeout = 50 * time.Second // the same for a mail server
 )
+
+// callRelay asks a node to send a message for the leader.
+var callRelay = peer.Call[notify.RelayRequest, notify.RelayReply]{Name: "relay-notice"}
 
 // Relay asks the other nodes in turn to send a message, until the receiver responds to one.
 func (w *Watcher) Relay(ctx context.Context, req notify.RelayRequest) (notify.RelayReply, error) {
@@ -35,7 +37,7 @@ func (w *Watcher) Relay(ctx context.Context, req notify.RelayRequest) (notify.Re
 
 		var reply notify.RelayReply
 		ctx, cancel := context.WithTimeout(ctx, timeout)
-		err = w.Peers.Call(ctx, m.Cluster, "relay-notice", req, &reply)
+		reply, err = w.Peers.Ask(ctx, m.Cluster, callRelay, req)
 		cancel()
 
 		switch _, unanswered := errors.AsType[*peer.CallError](err); {
@@ -59,18 +61,9 @@ func (w *Watcher) Relay(ctx context.Context, req notify.RelayRequest) (notify.Re
 }
 
 // serveRelay sends a message for the leader.
-func (w *Watcher) serveRelay(ctx context.Context, from string, body []byte) ([]byte, error) {
-	var req notify.RelayRequest
-	if err := json.Unmarshal(body, &req); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-	}
+func (w *Watcher) serveRelay(ctx context.Context, from string, req notify.RelayRequest) (notify.RelayReply, error) {
 	if from != w.Leaders.LeaderID() {
-		return nil, apierr.Errorf(apierr.Unavailable, "this node sends notifications only for its leader")
+		return notify.RelayReply{}, apierr.Errorf(apierr.Unavailable, "this node sends notifications only for its leader")
 	}
-
-	reply, err := w.Notifier.Relay(ctx, req)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(reply)
+	return w.Notifier.Relay(ctx, req)
 }

@@ -2,7 +2,6 @@ package rpc
 
 import (
 	"context"
-	"encoding/json"
 	"sync"
 	"time"
 
@@ -17,12 +16,21 @@ type Client struct {
 	Self func() string // returns this node's member ID
 	// Silence returns how long a member has sent no report, or 0 if that is no longer than SilentAfter.
 	Silence func(id string) time.Duration
-	// Call makes one call, as CallJSON does. Simulations replace it.
-	Call func(ctx context.Context, addr, name string, in, out any) error
+	// Exchange makes one call, as [peer.Exchange] does. Simulations replace it.
+	Exchange func(ctx context.Context, addr, name string, in, out any) error
 	// Leader returns the leader, or the zero value if there is none. It may be nil.
 	Leader func() policy.Member
 
 	edgeTimeout time.Duration // 0 for that of the other members
+}
+
+// Ask is like [peer.Ask].
+func (c *Client) Ask[In, Out any](ctx context.Context, addr string, call peer.Call[In, Out], in In) (none Out, _ error) {
+	var out Out
+	if err := c.Exchange(ctx, addr, call.Name, in, &out); err != nil {
+		return none, err
+	}
+	return out, nil
 }
 
 // WriteWait is how long a write waits for edges. It allows for a round trip between continents.
@@ -49,7 +57,7 @@ func (c *Client) CallingAll() *Client {
 // a second.
 const SilentAfter = 3 * time.Second
 
-// silentTimeout limits a "status" call to a silent member.
+// silentTimeout limits CallStatus to a silent member.
 const silentTimeout = time.Second
 
 // Reply is one member's response to a broadcast, or the reason that there is none.
@@ -63,10 +71,15 @@ type Reply[T any] struct {
 // Broadcast makes the same call to all members concurrently, and returns their replies in the order of members. If this
 // node is among them, local answers for it.
 //
-// A member that has been silent for a while gets an error without being called, so that it delays nothing. The "status"
-// call is the exception, because its purpose is to show which members can be reached. A silent edge does not get even
-// that, because some are always down.
-func Broadcast[T any](ctx context.Context, c *Client, members []policy.Member, timeout time.Duration, name string, in any, local func(context.Context) (T, error)) []Reply[T] {
+// A member that has been silent for a while gets an error without being called, so that it delays nothing. [CallStatus]
+// is the exception, because its purpose is to show which members can be reached. A silent edge does not get even that,
+// because some are always down.
+func Broadcast[In, Out any](ctx context.Context, c *Client, members []policy.Member, timeout time.Duration, call peer.Call[In, Out], in In, local func(context.Context) (Out, error)) []Reply[Out] {
+	return broadcast(ctx, c, members, timeout, call.Name, in, local)
+}
+
+// broadcast is Broadcast without the type of the request.
+func broadcast[T any](ctx context.Context, c *Client, members []policy.Member, timeout time.Duration, name string, in any, local func(context.Context) (T, error)) []Reply[T] {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
@@ -81,16 +94,16 @@ func Broadcast[T any](ctx context.Context, c *Client, members []policy.Member, t
 				r.Err = apierr.Errorf(apierr.Unavailable, "this node is starting")
 			case self:
 				r.Value, r.Err = local(ctx)
-			case silence > 0 && (name != "status" || m.Edge):
+			case silence > 0 && (name != CallStatus.Name || m.Edge):
 				r.Err = apierr.Errorf(apierr.Unavailable, "no contact for %s", units.Duration(silence).Brief())
 			case silence > 0:
 				brief, cancel := context.WithTimeout(ctx, silentTimeout)
 				defer cancel()
-				r.Err = c.Call(brief, m.Cluster, name, in, &r.Value)
+				r.Err = c.Exchange(brief, m.Cluster, name, in, &r.Value)
 			case m.Edge && c.edgeTimeout > 0:
 				r.Value, r.Err = callBriefly[T](ctx, c, m.Cluster, name, in)
 			default:
-				r.Err = c.Call(ctx, m.Cluster, name, in, &r.Value)
+				r.Err = c.Exchange(ctx, m.Cluster, name, in, &r.Value)
 			}
 
 			r.ReceivedAt = time.Now()
@@ -114,7 +127,7 @@ func callBriefly[T any](ctx context.Context, c *Client, addr, name string, in an
 		defer cancel()
 
 		var r Reply[T]
-		r.Err = c.Call(ctx, addr, name, in, &r.Value)
+		r.Err = c.Exchange(ctx, addr, name, in, &r.Value)
 		done <- r
 	}()
 
@@ -126,17 +139,4 @@ func callBriefly[T any](ctx context.Context, c *Client, addr, name string, in an
 	case <-ctx.Done():
 		return none, ctx.Err()
 	}
-}
-
-// CallJSON makes a call on the cluster port with a JSON request and response. out may be nil.
-func CallJSON(ctx context.Context, p *peer.Port, addr, name string, in, out any) error {
-	body, err := json.Marshal(in)
-	if err != nil {
-		return err
-	}
-	answer, err := p.Call(ctx, addr, name, body)
-	if err != nil || out == nil {
-		return err
-	}
-	return json.Unmarshal(answer, out)
 }

@@ -56,12 +56,14 @@ func memberPort(t *testing.T, a *peer.Authority, id string) (*peer.Port, policy.
 	return p, policy.Member{ID: id, Node: "ns" + id[1:], Cluster: l.Addr().String()}
 }
 
+var callName = peer.Call[int, string]{Name: "name"}
+
 // clientOn returns the client of member m1, to which no member is silent.
 func clientOn(p *peer.Port) *Client {
 	return &Client{
 		Self: func() string { return "m1" }, Silence: func(string) time.Duration { return 0 },
-		Call: func(ctx context.Context, addr, name string, in, out any) error {
-			return CallJSON(ctx, p, addr, name, in, out)
+		Exchange: func(ctx context.Context, addr, name string, in, out any) error {
+			return peer.Exchange(ctx, p, addr, name, in, out)
 		},
 	}
 }
@@ -92,18 +94,18 @@ func TestBroadcastIsConcurrent(t *testing.T) {
 		}
 	}
 
-	p2.Handle("name", func(ctx context.Context, from string, body []byte) ([]byte, error) {
+	p2.Register(callName.Spec, func(ctx context.Context, from string, body []byte) ([]byte, error) {
 		return []byte(`"m2 hears ` + from + ` ask ` + string(body) + `"`), meet(ctx)
 	})
 
-	p3.Handle("name", func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+	p3.Register(callName.Spec, func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
 		if err := meet(ctx); err != nil {
 			return nil, err
 		}
 		return nil, apierr.Errorf(apierr.Conflict, "not now")
 	})
 
-	replies := Broadcast(t.Context(), clientOn(p1), []policy.Member{m3, m1, m2}, nodetest.Patience/3, "name", 7, func(ctx context.Context) (string, error) { return "myself", meet(ctx) })
+	replies := Broadcast(t.Context(), clientOn(p1), []policy.Member{m3, m1, m2}, nodetest.Patience/3, callName, 7, func(ctx context.Context) (string, error) { return "myself", meet(ctx) })
 	if r := replies[0]; r.Node != "ns3" || r.Value != "" || apierr.KindOf(r.Err) != apierr.Conflict {
 		t.Errorf("who refuses: %+v", r)
 	}
@@ -126,12 +128,12 @@ func TestBroadcastTimesOutHungMember(t *testing.T) {
 	var p1, p2 *peer.Port
 	p1, m1 = memberPort(t, a, "m1")
 	p2, m2 = memberPort(t, a, "m2")
-	p2.Handle("name", func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+	p2.Register(callName.Spec, func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	})
 
-	replies := Broadcast(t.Context(), clientOn(p1), []policy.Member{m1, m2}, 100*time.Millisecond, "name", nil, func(context.Context) (string, error) { return "myself", nil })
+	replies := Broadcast(t.Context(), clientOn(p1), []policy.Member{m1, m2}, 100*time.Millisecond, callName, 0, func(context.Context) (string, error) { return "myself", nil })
 	if r := replies[0]; r.Value != "myself" || r.Err != nil {
 		t.Errorf("this node: %+v", r)
 	}
@@ -146,7 +148,7 @@ func TestStatusWaitsLessForSilentMembers(t *testing.T) {
 		c := &Client{
 			Self:    func() string { return "m1" },
 			Silence: func(id string) time.Duration { return map[string]time.Duration{"silent": time.Minute}[id] },
-			Call: func(ctx context.Context, _, _ string, _, _ any) error {
+			Exchange: func(ctx context.Context, _, _ string, _, _ any) error {
 				select {
 				case <-time.After(2 * time.Second):
 					return nil
@@ -156,7 +158,7 @@ func TestStatusWaitsLessForSilentMembers(t *testing.T) {
 			},
 		}
 
-		replies := Broadcast[StatusReply](t.Context(), c, []policy.Member{{ID: "slow"}, {ID: "silent"}}, 3*time.Second, "status", nil, nil)
+		replies := Broadcast(t.Context(), c, []policy.Member{{ID: "slow"}, {ID: "silent"}}, 3*time.Second, CallStatus, StatusRequest{}, nil)
 		if replies[0].Err != nil || replies[1].Err == nil {
 			t.Errorf("the slow member's error is %v, and the silent one's %v; want only the latter", replies[0].Err, replies[1].Err)
 		}
@@ -165,7 +167,7 @@ func TestStatusWaitsLessForSilentMembers(t *testing.T) {
 
 func TestBroadcastToSelfWithoutLocalAnswer(t *testing.T) {
 	c := &Client{Self: func() string { return "m1" }, Silence: func(string) time.Duration { return 0 }}
-	if r := Broadcast[StatusReply](t.Context(), c, []policy.Member{{ID: "m1"}}, time.Second, "status", nil, nil)[0]; r.Err == nil {
+	if r := Broadcast(t.Context(), c, []policy.Member{{ID: "m1"}}, time.Second, CallStatus, StatusRequest{}, nil)[0]; r.Err == nil {
 		t.Errorf("reply = %+v, want an error", r)
 	}
 }
@@ -174,18 +176,18 @@ func TestWritesDoNotWaitForSlowEdges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &Client{
 			Self: func() string { return "m1" }, Silence: func(string) time.Duration { return 0 },
-			Call: func(context.Context, string, string, any, any) error {
+			Exchange: func(context.Context, string, string, any, any) error {
 				time.Sleep(2 * WriteWait) // in virtual time
 				return nil
 			},
 		}
 
 		members := []policy.Member{{ID: "voter"}, {ID: "edge", Edge: true}}
-		got := Broadcast[int](t.Context(), c.WaitingForEdges(WriteWait), members, ConfirmTimeout, "settle", nil, nil)
+		got := Broadcast(t.Context(), c.WaitingForEdges(WriteWait), members, ConfirmTimeout, callName, 0, nil)
 		if got[0].Err != nil || got[1].Err != ErrSlow {
 			t.Errorf("errors = %v and %v, want none for the voter and ErrSlow for the edge", got[0].Err, got[1].Err)
 		}
-		if got := Broadcast[int](t.Context(), c, members, ConfirmTimeout, "settle", nil, nil); got[1].Err != nil {
+		if got := Broadcast(t.Context(), c, members, ConfirmTimeout, callName, 0, nil); got[1].Err != nil {
 			t.Errorf("an ordinary broadcast gives up on the edge: %v", got[1].Err)
 		}
 	})

@@ -1,3 +1,3 @@
-// Package rpc makes JSON calls to other members, and defines the messages that several components share. It does not
-// know who handles them. Start with [Broadcast].
+// Package rpc makes calls to other members, and declares the calls that several components share. It does not know who
+// handles them. Start with [Broadcast].
 package rpc

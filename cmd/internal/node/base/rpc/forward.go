@@ -11,46 +11,46 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// CallForward asks a node to make a call to another. [ForwardHandler] serves it.
-const CallForward = "forward-read"
+// CallForward asks a node to make a call to another. [Forwarder.Serve] serves it.
+var CallForward = peer.Call[forwarded, peer.Raw]{Name: "forward-read"}
 
 // forwardAfter is how long a direct call may take before the leader is asked as well.
 const forwardAfter = 300 * time.Millisecond
 
-// forwardable lists the calls that only read, and whose replies do not depend on the caller.
-var forwardable = map[string]bool{
-	"window": true, "departures": true, "led": true, "outside": true, "series": true, "residual": true, "sources": true, "site": true,
-}
-
 // A forwarded is a call that is meant for the member with the ID To.
-type forwarded[T any] struct {
-	To   string `json:"to"`
-	Name string `json:"name"`
-	In   T      `json:"in"`
+type forwarded struct {
+	To   string          `json:"to"`
+	Name string          `json:"name"`
+	In   json.RawMessage `json:"in"`
 }
 
-// Gather is like [Broadcast] for a forwardable call, but also asks through the leader if a member does not reply. Two
-// followers may both have every change, although the link between them is cut.
-func Gather[T any](ctx context.Context, c *Client, members []policy.Member, timeout time.Duration, name string, in any, local func(context.Context) (T, error)) []Reply[T] {
+// Gather is like [Broadcast] for a call that is [peer.Spec.Forwardable], but also asks through the leader if a member
+// does not reply. Two followers may both have every change, although the link between them is cut.
+func Gather[In, Out any](ctx context.Context, c *Client, members []policy.Member, timeout time.Duration, call peer.Call[In, Out], in In, local func(context.Context) (Out, error)) []Reply[Out] {
 	var leader policy.Member
 	if c.Leader != nil {
 		leader = c.Leader()
 	}
 	if leader.ID == "" || leader.ID == c.Self() {
-		return Broadcast(ctx, c, members, timeout, name, in, local)
+		return Broadcast(ctx, c, members, timeout, call, in, local)
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	replies := make([]Reply[T], len(members))
+	replies := make([]Reply[Out], len(members))
 	var all sync.WaitGroup
 	for i, m := range members {
-		direct := func(ctx context.Context) Reply[T] {
-			return Broadcast(ctx, c, []policy.Member{m}, timeout, name, in, local)[0]
+		direct := func(ctx context.Context) Reply[Out] {
+			return Broadcast(ctx, c, []policy.Member{m}, timeout, call, in, local)[0]
 		}
-		indirect := func(ctx context.Context) Reply[T] {
-			r := Broadcast[T](ctx, c, []policy.Member{leader}, timeout, CallForward, forwarded[any]{m.ID, name, in}, local)[0]
+		indirect := func(ctx context.Context) Reply[Out] {
+			body, err := json.Marshal(in)
+			if err != nil {
+				return Reply[Out]{Member: m, Err: err}
+			}
+
+			r := broadcast(ctx, c, []policy.Member{leader}, timeout, CallForward.Name, forwarded{m.ID, call.Name, body}, local)[0]
 			r.Member = m
 			return r
 		}
@@ -103,20 +103,20 @@ func hedge[T any](ctx context.Context, direct, indirect func(context.Context) Re
 	return r
 }
 
-// ForwardHandler returns the handler of [CallForward].
-func ForwardHandler(c *Client, state func() *policy.State) peer.Handler {
-	return func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		var call forwarded[json.RawMessage]
-		if err := json.Unmarshal(body, &call); err != nil {
-			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-		}
+// A Forwarder makes calls for other nodes.
+type Forwarder struct {
+	Peers   *Client
+	State   func() *policy.State
+	Allowed func(name string) bool // as [peer.Port.Forwardable]
+}
 
-		m, ok := state().Members.Get(call.To)
-		if !ok || m.ID == c.Self() || !forwardable[call.Name] {
-			return nil, apierr.Errorf(apierr.Invalid, "cannot forward the call %.40q to the member %.40q", call.Name, call.To)
-		}
-
-		r := Broadcast[json.RawMessage](ctx, c, []policy.Member{m}, ConfirmTimeout, call.Name, call.In, nil)[0]
-		return r.Value, r.Err
+// Serve serves [CallForward]. It passes on the reply as it came.
+func (f Forwarder) Serve(ctx context.Context, _ string, call forwarded) (peer.Raw, error) {
+	m, ok := f.State().Members.Get(call.To)
+	if !ok || m.ID == f.Peers.Self() || !f.Allowed(call.Name) {
+		return nil, apierr.Errorf(apierr.Invalid, "cannot forward the call %.40q to the member %.40q", call.Name, call.To)
 	}
+
+	r := broadcast[json.RawMessage](ctx, f.Peers, []policy.Member{m}, ConfirmTimeout, call.Name, call.In, nil)[0]
+	return peer.Raw(r.Value), r.Err
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 func TestGatherAsksThroughTheLeader(t *testing.T) {
@@ -25,19 +26,23 @@ func TestGatherAsksThroughTheLeader(t *testing.T) {
 		"a call that writes": {time.Minute, 0, "announce", ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			forward := ForwardHandler(&Client{
-				Self:    func() string { return leader.ID },
-				Silence: func(string) time.Duration { return tt.atLeader },
-				Call: func(_ context.Context, _, _ string, in, out any) error {
-					return json.Unmarshal(in.(json.RawMessage), out)
+			forwarder := Forwarder{
+				State:   func() *policy.State { return s },
+				Allowed: func(name string) bool { return name == "window" },
+				Peers: &Client{
+					Self:    func() string { return leader.ID },
+					Silence: func(string) time.Duration { return tt.atLeader },
+					Exchange: func(_ context.Context, _, _ string, in, out any) error {
+						return json.Unmarshal(in.(json.RawMessage), out)
+					},
 				},
-			}, func() *policy.State { return s })
+			}
 
 			c := &Client{
 				Self:    func() string { return "m1" },
 				Leader:  func() policy.Member { return leader },
 				Silence: func(id string) time.Duration { return map[string]time.Duration{target.ID: tt.silence}[id] },
-				Call: func(ctx context.Context, addr, _ string, in, out any) error {
+				Exchange: func(ctx context.Context, addr, _ string, in, out any) error {
 					if addr != leader.Cluster {
 						<-ctx.Done()
 					}
@@ -45,8 +50,7 @@ func TestGatherAsksThroughTheLeader(t *testing.T) {
 						return err
 					}
 
-					body, _ := json.Marshal(in)
-					reply, err := forward(ctx, "m1", body)
+					reply, err := forwarder.Serve(ctx, "m1", in.(forwarded))
 					if err != nil {
 						return err
 					}
@@ -54,7 +58,7 @@ func TestGatherAsksThroughTheLeader(t *testing.T) {
 				},
 			}
 
-			r := Gather[string](t.Context(), c, []policy.Member{target}, time.Second, tt.call, "echo", nil)[0]
+			r := Gather(t.Context(), c, []policy.Member{target}, time.Second, peer.Call[string, string]{Name: tt.call}, "echo", nil)[0]
 			if r.ID != target.ID || r.Value != tt.want || (r.Err == nil) != (tt.want != "") {
 				t.Errorf("%s: got %q and %v from %s, want %q", name, r.Value, r.Err, r.ID, tt.want)
 			}

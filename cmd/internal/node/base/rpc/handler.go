@@ -2,19 +2,14 @@ package rpc
 
 import (
 	"context"
-	"encoding/json"
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// JSONHandler returns a handler for the calls that CallJSON makes. serve gets the caller's member ID.
-func JSONHandler[In, Out any](serve func(from string, in In) Out) peer.Handler {
-	return func(_ context.Context, from string, body []byte) ([]byte, error) {
-		var in In
-		if err := json.Unmarshal(body, &in); err != nil {
-			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-		}
-		return json.Marshal(serve(from, in))
-	}
+// ErrOutOfRange is a handler's error for a request with a value that no member sends.
+var ErrOutOfRange = apierr.Errorf(apierr.Invalid, "cannot read the request: a value is out of range")
+
+// Plain adapts a handler that needs no context and cannot fail to peer.Handle. serve gets the caller's member ID.
+func Plain[In, Out any](serve func(from string, in In) Out) func(context.Context, string, In) (Out, error) {
+	return func(_ context.Context, from string, in In) (Out, error) { return serve(from, in), nil }
 }

@@ -5,7 +5,11 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/units"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
+
+// CallStatus asks a node or an agent for its status.
+var CallStatus = peer.Call[StatusRequest, StatusReply]{Name: peer.StatusName}
 
 // StatusRequest asks a member for its status, and for its state hash at a position.
 type StatusRequest struct {
@@ -63,6 +67,35 @@ type StateHash struct {
 	Hash   string          `json:"hash"`
 	Build  string          `json:"build,omitempty"`  // digest of the executable; empty if unknown
 	Leader string          `json:"leader,omitempty"` // ID of the node's current leader
+}
+
+// CallAssignment is an agent's call for its work.
+var CallAssignment = peer.Call[AssignmentRequest, Assignment]{Name: "assignment", ForAgents: true}
+
+// AssignmentRequest asks a node which checks an agent should run.
+type AssignmentRequest struct {
+	Have string `json:"have,omitempty"` // digest of the agent's current assignment
+}
+
+// Assignment is the work given to an agent, and all that the agent knows of the cluster.
+type Assignment struct {
+	Same    bool              `json:"same,omitempty"` // the agent's assignment is current; only At is set
+	Digest  string            `json:"digest,omitempty"`
+	At      policy.Position   `json:"at"`
+	Self    policy.Member     `json:"self"`    // the agent's member record
+	Nodes   []policy.Member   `json:"nodes"`   // the nodes to report to
+	Checks  []policy.Check    `json:"checks"`  // sorted by ID
+	Secrets map[string]string `json:"secrets"` // unsealed secrets that the checks need; never written to the agent's disk
+
+	// These say what reports may include, as in policy.Report. Only a node of release 0.9.0 ever clears them.
+	Roles    bool `json:"roles,omitempty"`
+	Failures bool `json:"failures,omitempty"`
+	Lookups  bool `json:"lookups,omitempty"`
+
+	Steered *policy.SteeredNames `json:"steered,omitempty"` // only if a check follows redirects
+
+	// Outage holds the checks of a simulated outage.
+	Outage []policy.Check `json:"outage,omitempty"`
 }
 
 // ConfirmRequest asks a node to confirm that it has published and journalled the change at Index.

@@ -20,7 +20,7 @@ const (
 func (l *Link) AskAround(ctx context.Context) {
 	peers := l.Peers.CallingAll() // without a voter's news, every other edge seems silent
 	members := append(l.Voters(), Some(l.State(), l.Peers.Self(), edgesAsked)...)
-	for _, r := range rpc.Broadcast[News](ctx, peers, members, refreshTimeout, Call, CheckIn{}, nil) {
+	for _, r := range rpc.Broadcast(ctx, peers, members, refreshTimeout, Call, CheckIn{}, nil) {
 		l.noteConfirmed(r.Value.Confirmed)
 	}
 }

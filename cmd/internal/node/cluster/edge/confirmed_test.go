@@ -29,7 +29,7 @@ func TestConfirmedEdgeWithholdsUntilItHasCaughtUp(t *testing.T) {
 		Served: func() uint64 { return served }, Withhold: func(on bool) { withheld = on },
 		Peers: &rpc.Client{
 			Self: func() string { return "self" },
-			Call: func(_ context.Context, addr, _ string, in, out any) error {
+			Exchange: func(_ context.Context, addr, _ string, in, out any) error {
 				if addr != "other" {
 					return errors.New("no route")
 				}

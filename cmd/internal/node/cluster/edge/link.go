@@ -91,8 +91,8 @@ func (l *Link) checkIn(ctx context.Context) {
 	l.checkIns.Poll(ctx, members, checkInTimeout, func(ctx context.Context, m policy.Member) {
 		req := CheckIn{Served: l.Served(), WantsNews: len(reached) > 0 && m.ID == reached[0].ID}
 
-		var news News
-		if err := l.Peers.Call(ctx, m.Cluster, Call, req, &news); err != nil {
+		news, err := l.Peers.Ask(ctx, m.Cluster, Call, req)
+		if err != nil {
 			l.Failed(err, m.Cluster)
 			return
 		}
@@ -187,8 +187,7 @@ func (l *Link) fetchVotes(ctx context.Context, voter policy.Member, reached []po
 		}
 	}
 
-	var reply vantage.VotesReply
-	if l.Peers.Call(ctx, voter.Cluster, vantage.CallVotes, l.Reports.RequestVotes(ids), &reply) == nil {
+	if reply, err := l.Peers.Ask(ctx, voter.Cluster, vantage.CallVotes, l.Reports.RequestVotes(ids)); err == nil {
 		l.Reports.AddVotes(reply)
 	}
 }

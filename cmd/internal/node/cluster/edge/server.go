@@ -7,10 +7,11 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/units"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // Call is the call in which an edge sends a [CheckIn]. [Server.Serve] serves it.
-const Call = "check-in"
+var Call = peer.Call[CheckIn, News]{Name: "check-in"}
 
 // A CheckIn tells a voter that an edge is running.
 type CheckIn struct {

@@ -2,7 +2,6 @@ package membership
 
 import (
 	"context"
-	"encoding/json"
 	"reflect"
 	"sync"
 	"time"
@@ -72,18 +71,14 @@ func (m *Manager) announce(ctx context.Context) error {
 		return m.commitRecord(ctx, next)
 	}
 
-	body, err := json.Marshal(next)
-	if err != nil {
-		return err
-	}
-
 	addrs := m.discovery.lastAnswered() // a silent address could use up all the time
 	if len(addrs) == 0 {
 		addrs = m.Trust.NodeAddrs()
 	}
 
+	var err error
 	for _, addr := range addrs {
-		if _, err = m.Port.Call(ctx, addr, "announce", body); err == nil {
+		if _, err = peer.Ask(ctx, m.Port, addr, CallAnnounce, next); err == nil {
 			return nil
 		}
 	}
@@ -91,25 +86,17 @@ func (m *Manager) announce(ctx context.Context) error {
 }
 
 // HandleAnnounce serves a member's request to update its own record.
-func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) ([]byte, error) {
-	var member policy.Member
-	if len(body) > maxAnnouncement {
-		return nil, apierr.Errorf(apierr.Invalid, "a node or agent sent %d bytes of details about itself (such as its name and addresses), but the limit is %d bytes", len(body), maxAnnouncement)
-	}
-	if err := json.Unmarshal(body, &member); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the member record: %v", err)
-	}
-
+func (m *Manager) HandleAnnounce(ctx context.Context, from string, member policy.Member) (peer.None, error) {
 	record, ok := m.State().Members.Get(from)
 	if ok && member.ID == from && !record.Agent && m.Leaders.Leaderless() > 0 {
 		m.discovery.noteAddress(record, member.Cluster) // so that a leader can be elected
 	}
 	if !ok || member.ID != from || m.Leaders.Leaderless() > 0 {
-		return nil, apierr.Errorf(apierr.Unavailable, "node %s asked to update its details, such as its addresses, but this node cannot record them: either the cluster has no leader, or the sender is not a known member; see meridian cluster status", from)
+		return peer.None{}, apierr.Errorf(apierr.Unavailable, "node %s asked to update its details, such as its addresses, but this node cannot record them: either the cluster has no leader, or the sender is not a known member; see meridian cluster status", from)
 	}
 
 	if err := m.Versions.CheckAnnounced(&record, member.Feature); err != nil {
-		return nil, err
+		return peer.None{}, err
 	}
 
 	// Members may not set these themselves.
@@ -127,22 +114,37 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		member.Witness = false
 	}
 	if reflect.DeepEqual(member, record) {
-		return nil, nil
+		return peer.None{}, nil
 	}
 	if !m.announceThrottle.allow(from, time.Now()) {
-		return nil, apierr.Errorf(apierr.TooMany, "a node or agent may update its own details (such as its addresses) only once every %v, and this update came too soon; it will retry by itself", MaintenanceInterval)
+		return peer.None{}, apierr.Errorf(apierr.TooMany, "a node or agent may update its own details (such as its addresses) only once every %v, and this update came too soon; it will retry by itself", MaintenanceInterval)
 	}
 
 	if !member.Agent && member.Cluster != record.Cluster {
 		if err := m.checkMove(ctx, member); err != nil {
-			return nil, err
+			return peer.None{}, err
 		}
 	}
-	return nil, m.commitRecord(ctx, member)
+	return peer.None{}, m.commitRecord(ctx, member)
 }
 
 // maxAnnouncement is the size limit of a member record, in bytes.
 const maxAnnouncement = 64 << 10
+
+// CallAnnounce asks a node to update the caller's member record. [Manager.HandleAnnounce] serves it.
+var CallAnnounce = peer.Call[policy.Member, peer.None]{
+	Name:      "announce",
+	ForAgents: true,
+	CheckSize: func(size int) error {
+		if size > maxAnnouncement {
+			return apierr.Errorf(apierr.Invalid, "a node or agent sent %d bytes of details about itself (such as its name and addresses), but the limit is %d bytes", size, maxAnnouncement)
+		}
+		return nil
+	},
+	Malformed: func(_ string, err error) error {
+		return apierr.Errorf(apierr.Invalid, "cannot read the member record: %v", err)
+	},
+}
 
 // memberThrottle limits each member to one action per MaintenanceInterval. The zero value is ready to use.
 type memberThrottle struct {

@@ -11,7 +11,7 @@ import (
 )
 
 // callCancelJoin is the call by which a node takes back its admission. It would otherwise count as a lost vantage.
-const callCancelJoin = "cancel-join"
+var callCancelJoin = peer.Call[peer.None, peer.None]{Name: "cancel-join"}
 
 // checkVoters takes back an admission by the node at addr, and returns an error, if a voter runs a version that is too
 // old. A node learns that only with the certificate that its admission brings.
@@ -34,7 +34,7 @@ func cancelJoin(ctx context.Context, addr, label string, key []byte, reply peer.
 
 	identity, err := peer.NewIdentity("", reply.ClusterID, reply.CA, reply.Certificate, key)
 	if err == nil {
-		_, err = peer.NewCaller(identity).CallUnscreened(ctx, "", addr, callCancelJoin, nil)
+		_, err = peer.Ask(ctx, peer.NewCaller(identity).Unscreened(""), addr, callCancelJoin, peer.None{})
 	}
 	if err != nil {
 		return fmt.Errorf("%w; this node remains a member until it joins or you run meridian cluster remove %s (%v)", cause, label, err)
@@ -43,12 +43,12 @@ func cancelJoin(ctx context.Context, addr, label string, key []byte, reply peer.
 }
 
 // handleCancelJoin removes the caller from the cluster, unless it has taken part.
-func (m *Manager) handleCancelJoin(ctx context.Context, from string, _ []byte) ([]byte, error) {
+func (m *Manager) handleCancelJoin(ctx context.Context, from string, _ peer.None) (peer.None, error) {
 	member, ok := m.State().Members.Get(from)
 	if !ok || member.Voter || m.ReportedRecently(from) {
-		return nil, apierr.Errorf(apierr.Conflict, "only a member that has never run can cancel its join")
+		return peer.None{}, apierr.Errorf(apierr.Conflict, "only a member that has never run can cancel its join")
 	}
 
 	_, err := m.ForceRemove(ctx, member, change.Change{Actor: "node/" + member.Node})
-	return nil, err
+	return peer.None{}, err
 }

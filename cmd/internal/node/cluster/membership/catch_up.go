@@ -356,8 +356,8 @@ func (m *Manager) peerAddrs() []string {
 
 // fetchProgress asks the node at addr for its progress.
 func (m *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, err error) {
-	var reply rpc.StatusReply
-	if err := m.Peers.Call(ctx, addr, "status", struct{}{}, &reply); err != nil {
+	reply, err := m.Peers.Ask(ctx, addr, rpc.CallStatus, rpc.StatusRequest{})
+	if err != nil {
 		m.CheckRemoved(err, addr)
 		return p, err
 	}

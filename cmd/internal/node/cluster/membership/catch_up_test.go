@@ -127,7 +127,7 @@ func TestStartingNodeIgnoresItsOwnReply(t *testing.T) {
 	for id, counts := range map[string]bool{"self": false, "": false, "other": true} {
 		m := &Manager{Deps: Deps{ID: new(ID), State: policy.NewState}}
 		m.ID.Set("self")
-		m.Peers = &rpc.Client{Call: func(_ context.Context, _, _ string, _, out any) error {
+		m.Peers = &rpc.Client{Exchange: func(_ context.Context, _, _ string, _, out any) error {
 			out.(*rpc.StatusReply).MemberStatus = policy.MemberStatus{Member: policy.Member{ID: id}, Applied: 50}
 			return nil
 		}}

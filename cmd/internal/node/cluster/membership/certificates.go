@@ -2,7 +2,6 @@ package membership
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -81,8 +80,8 @@ func (m *Manager) issue(s *policy.State, member policy.Member, csr []byte) (trus
 	return trust.Certificate{CA: authority.Certificate, Leaf: cert}, err
 }
 
-// certify issues a new certificate to an existing member.
-func (m *Manager) certify(ctx context.Context, id string, csr []byte) (trust.Certificate, error) {
+// Certify issues a new certificate to an existing member. It serves [trust.CallCertify].
+func (m *Manager) Certify(ctx context.Context, id string, csr []byte) (trust.Certificate, error) {
 	member, ok := m.State().Members.Get(id)
 	if !ok {
 		return trust.Certificate{}, apierr.Errorf(apierr.Conflict, "%s is not a member of this cluster", id)
@@ -93,28 +92,17 @@ func (m *Manager) certify(ctx context.Context, id string, csr []byte) (trust.Cer
 	return m.issue(m.State(), member, csr)
 }
 
+// CallRenew takes an agent's certificate request, and returns the certificate.
+var CallRenew = peer.Call[peer.Raw, peer.Raw]{Name: "renew", ForAgents: true}
+
 // HandleRenewAgent serves an agent's yearly request for a new certificate.
-func (m *Manager) HandleRenewAgent(ctx context.Context, from string, csr []byte) ([]byte, error) {
+func (m *Manager) HandleRenewAgent(ctx context.Context, from string, csr peer.Raw) (peer.Raw, error) {
 	if member, _ := m.State().Members.Get(from); !member.Agent {
 		return nil, apierr.Errorf(apierr.Conflict, "%s is not an agent of this cluster", from)
 	}
 
-	cert, err := m.certify(ctx, from, csr)
+	cert, err := m.Certify(ctx, from, csr)
 	return cert.Leaf, err
-}
-
-// HandleCertify serves [trust.CallCertify].
-func (m *Manager) HandleCertify(ctx context.Context, from string, body []byte) ([]byte, error) {
-	var csr []byte
-	if err := json.Unmarshal(body, &csr); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-	}
-
-	cert, err := m.certify(ctx, from, csr)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(cert)
 }
 
 // maxClockError is how far off a clock may be and still issue certificates.
@@ -125,7 +113,7 @@ const maxClockError = time.Hour
 func (m *Manager) CheckClock(ctx context.Context) (checked bool, err error) {
 	others := m.OtherVoters()
 	var off []time.Duration
-	for _, r := range rpc.Broadcast[rpc.StatusReply](ctx, m.Peers, others, time.Second, "status", struct{}{}, nil) {
+	for _, r := range rpc.Broadcast(ctx, m.Peers, others, time.Second, rpc.CallStatus, rpc.StatusRequest{}, nil) {
 		if !r.Value.At.IsZero() {
 			off = append(off, time.Duration(rpc.ClockDifference(r.SentAt, r.ReceivedAt.Sub(r.SentAt), r.Value.At).Difference).Abs())
 		}

@@ -2,12 +2,10 @@ package membership
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
@@ -19,7 +17,7 @@ import (
 // stops. The peers look too, because a copy may have an outdated record, or be unable to reach the original.
 
 // CallHolder asks a node which process runs at the caller's recorded address. [Manager.HandleHolder] serves it.
-const CallHolder = "holder"
+var CallHolder = peer.Call[struct{}, holder]{Name: "holder", ForAgents: true, Malformed: peer.Ignore}
 
 const (
 	holderTimeout    = 2 * time.Second // for the process at the recorded address to respond
@@ -41,22 +39,24 @@ type process struct {
 	Instance string `json:"instance"` // random at each start
 }
 
+// callInstance asks a member which process it is.
+var callInstance = peer.Call[struct{}, process]{Name: "instance", Malformed: peer.Ignore}
+
 // ServeInstance makes a port tell other members which process it belongs to.
 func ServeInstance(port *peer.Port, instance string) {
-	port.Handle("instance", func(context.Context, string, []byte) ([]byte, error) {
-		return json.Marshal(process{ID: port.Identity().NodeID, Instance: instance})
+	peer.Handle(port, callInstance, func(context.Context, string, struct{}) (process, error) {
+		return process{ID: port.Identity().NodeID, Instance: instance}, nil
 	})
 }
 
 // processAt asks which process runs at a cluster address. Unlike a status, the reply is quick even on a busy node.
-func (m *Manager) processAt(ctx context.Context, addr string) (p process, err error) {
-	err = m.Peers.Call(ctx, addr, "instance", struct{}{}, &p)
-	return p, err
+func (m *Manager) processAt(ctx context.Context, addr string) (process, error) {
+	return m.Peers.Ask(ctx, addr, callInstance, struct{}{})
 }
 
 // HandleHolder serves [CallHolder].
-func (m *Manager) HandleHolder(ctx context.Context, from string, _ []byte) ([]byte, error) {
-	return json.Marshal(m.findHolder(ctx, from))
+func (m *Manager) HandleHolder(ctx context.Context, from string, _ struct{}) (holder, error) {
+	return m.findHolder(ctx, from), nil
 }
 
 // findHolder calls a member at its recorded address. It returns the zero holder if there is no such member.
@@ -83,8 +83,7 @@ func askForHolders(ctx context.Context, port *peer.Port, addrs []string) (found 
 	var calls sync.WaitGroup
 	for _, addr := range slices.Compact(slices.Sorted(slices.Values(addrs))) {
 		calls.Go(func() {
-			var h holder
-			if err := rpc.CallJSON(ctx, port, addr, CallHolder, struct{}{}, &h); err == nil {
+			if h, err := peer.Ask(ctx, port, addr, CallHolder, struct{}{}); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				found = append(found, h)

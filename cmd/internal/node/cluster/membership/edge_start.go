@@ -81,8 +81,8 @@ func (m *Manager) checkLed(ctx context.Context, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, holderTimeout)
 	defer cancel()
 
-	var reply rpc.StatusReply
-	if err := m.Peers.Call(ctx, addr, "status", struct{}{}, &reply); err != nil {
+	reply, err := m.Peers.Ask(ctx, addr, rpc.CallStatus, rpc.StatusRequest{})
+	if err != nil {
 		return err
 	}
 	if reply.Leader == "" {

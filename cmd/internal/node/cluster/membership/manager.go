@@ -281,10 +281,10 @@ func (m *Manager) runStore(outer context.Context) error {
 
 		if !serving && store.State().Cluster.ID != "" { // until then there is no cluster to join, and no token
 			m.Port.ServeJoin(m.handleJoin, m.joinKeys)
-			m.Port.ServeRejoin(func(ctx context.Context, _ string, r peer.JoinRequest) (peer.JoinReply, error) {
+			peer.Handle(m.Port, peer.CallRejoin, func(ctx context.Context, _ string, r peer.JoinRequest) (peer.JoinReply, error) {
 				return m.HandleRejoin(ctx, peer.CallerOf(ctx), r)
 			})
-			m.Port.Handle(callCancelJoin, m.handleCancelJoin)
+			peer.Handle(m.Port, callCancelJoin, m.handleCancelJoin)
 			serving = true
 		}
 

@@ -162,8 +162,8 @@ func (m *Manager) pollAddresses(ctx context.Context, addrs []string, hasLeader b
 // pollAddress asks the node at addr for its status, and records whether it has moved or belongs to a diverged cluster. It
 // reports whether another node has answered.
 func (m *Manager) pollAddress(ctx context.Context, addr string, hasLeader bool, diverged map[string]bool) bool {
-	var reply rpc.StatusReply
-	if err := m.Peers.Call(ctx, addr, "status", struct{}{}, &reply); err != nil {
+	reply, err := m.Peers.Ask(ctx, addr, rpc.CallStatus, rpc.StatusRequest{})
+	if err != nil {
 		m.CheckRemoved(err, addr)
 		return false
 	}

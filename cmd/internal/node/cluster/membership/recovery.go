@@ -148,8 +148,8 @@ func (r *Recovery) queryPeers(ctx context.Context) {
 		}
 
 		all.Go(func() {
-			var reply rpc.StatusReply
-			if err := rpc.CallJSON(ctx, r.port, addr, "status", struct{}{}, &reply); err != nil {
+			reply, err := peer.Ask(ctx, r.port, addr, rpc.CallStatus, rpc.StatusRequest{})
+			if err != nil {
 				if refusesKey(ctx, addr, err) {
 					mu.Lock()
 					defer mu.Unlock()

@@ -30,7 +30,7 @@ func (m *Manager) Rejoin(why string) {
 // leaveRaft withdraws what the node offers only while Raft runs.
 func (m *Manager) leaveRaft() {
 	m.Port.ServeJoin(nil, nil)
-	m.Port.ServeRejoin(nil)
+	m.Port.Register(peer.CallRejoin.Spec, nil)
 	m.store.Store(nil)
 	m.Leaders.forget()
 }

@@ -139,7 +139,7 @@ func (m *Manager) RunHashChecks(ctx context.Context) error {
 		}
 
 		results := map[string]rpc.StateHash{}
-		for _, r := range rpc.Broadcast[rpc.StatusReply](ctx, m.Peers, m.OtherVoters(), time.Second, "status", rpc.StatusRequest{Sum: sum.At}, nil) {
+		for _, r := range rpc.Broadcast(ctx, m.Peers, m.OtherVoters(), time.Second, rpc.CallStatus, rpc.StatusRequest{Sum: sum.At}, nil) {
 			if r.Value.Sum != nil && r.Value.ID == r.ID {
 				results[r.ID] = *r.Value.Sum
 			}

@@ -88,8 +88,7 @@ func (m *Manager) NewWakeGuard(published func() uint64, withhold func(bool)) *Wa
 	return &WakeGuard{
 		PeerAddrs: m.peerAddrs, Published: published, Withhold: withhold, AssumeBehind: m.Config.Edge,
 		FetchApplied: func(ctx context.Context, addr string) (uint64, error) {
-			var reply rpc.StatusReply
-			err := m.Peers.Call(ctx, addr, "status", struct{}{}, &reply)
+			reply, err := m.Peers.Ask(ctx, addr, rpc.CallStatus, rpc.StatusRequest{})
 			return reply.Applied, err
 		},
 	}

@@ -16,10 +16,11 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/views/alarm"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // Call carries padding, which [Handle] discards. A node that is starting refuses it, which proves just as much.
-const Call = "padding"
+var Call = peer.Call[peer.Raw, peer.None]{Name: "padding"}
 
 const (
 	usualSize  = 2 << 10 // fills an Ethernet frame
@@ -34,8 +35,7 @@ const (
 // Checker sends the other nodes a large message now and then. Each tests its own direction.
 type Checker struct {
 	Others func() []policy.Member // returns the other nodes
-	// Send makes a call on a connection that no other calls need.
-	Send func(ctx context.Context, addr, name string, body []byte) ([]byte, error)
+	Sender peer.Sender            // has connections that no other calls need
 
 	mu    sync.Mutex
 	paths map[string]path // by member ID
@@ -49,7 +49,7 @@ type path struct {
 }
 
 // Handle serves [Call].
-func Handle(context.Context, string, []byte) ([]byte, error) { return nil, nil }
+func Handle(context.Context, string, peer.Raw) (peer.None, error) { return peer.None{}, nil }
 
 // Run checks the links until ctx is done.
 func (c *Checker) Run(ctx context.Context) error {
@@ -87,7 +87,7 @@ func (c *Checker) check(ctx context.Context, m policy.Member) {
 
 	padding := make([]byte, size)
 	rand.Read(padding) // connections are compressed
-	if _, err := c.Send(ctx, m.Cluster, Call, padding); isStall(err) {
+	if _, err := peer.Ask(ctx, c.Sender, m.Cluster, Call, padding); isStall(err) {
 		p.stalls++
 	} else {
 		p = path{ended: p.ended + 1, next: time.Now().Add(interval)}

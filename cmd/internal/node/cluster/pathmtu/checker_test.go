@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 func TestBlackHole(t *testing.T) {
@@ -21,7 +22,7 @@ func TestBlackHole(t *testing.T) {
 		other := policy.Member{ID: "m2", Node: "ns2"}
 		c := &Checker{
 			Others: func() []policy.Member { return []policy.Member{other} },
-			Send: func(ctx context.Context, _, _ string, body []byte) ([]byte, error) {
+			Sender: peer.SenderFunc(func(ctx context.Context, _, _ string, body []byte) ([]byte, error) {
 				switch mtu := mtu.Load(); {
 				case mtu == hostDown:
 					return nil, &net.OpError{Op: "dial", Err: context.DeadlineExceeded}
@@ -30,7 +31,7 @@ func TestBlackHole(t *testing.T) {
 					return nil, ctx.Err()
 				}
 				return nil, apierr.Errorf(apierr.NotFound, "the node is starting")
-			},
+			}),
 		}
 		go c.Run(t.Context())
 

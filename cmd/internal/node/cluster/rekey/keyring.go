@@ -20,7 +20,7 @@ import (
 )
 
 // CallKey asks a node for the cluster key that unseals the authority's key in the request.
-const CallKey = "key"
+var CallKey = peer.Call[peer.Raw, peer.Raw]{Name: "key"}
 
 const fetchTimeout = 5 * time.Second
 
@@ -69,7 +69,7 @@ func (k *Keyring) Progress() (p trust.Progress) {
 }
 
 // HandleKey serves [CallKey]. From the start of a rekey, the caller must have replaced its own key.
-func (k *Keyring) HandleKey(ctx context.Context, from string, authorityKey []byte) ([]byte, error) {
+func (k *Keyring) HandleKey(ctx context.Context, from string, authorityKey peer.Raw) (peer.Raw, error) {
 	s := k.State()
 	if r := s.Cluster.Rekey; r != nil {
 		if key := s.Cluster.MemberKeys[from]; key.Generation != r.Generation || !peer.CallerOf(ctx).Proves(key.Public) {
@@ -170,7 +170,7 @@ func (k *Keyring) fetch(ctx context.Context, authorityKey []byte) (found []byte)
 	var calls sync.WaitGroup
 	for _, addr := range k.Trust.NodeAddrs() {
 		calls.Go(func() {
-			key, err := k.Port.Call(ctx, addr, CallKey, authorityKey)
+			key, err := peer.Ask(ctx, k.Port, addr, CallKey, authorityKey)
 			if err == nil && datadir.WithKey(key).KeyFor(authorityKey) != nil {
 				first.Do(func() { found = key })
 				cancel()

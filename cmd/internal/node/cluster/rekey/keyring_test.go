@@ -39,11 +39,11 @@ func askForKey(t *testing.T, k *Keyring, caller *peer.Identity) (key []byte, err
 	port, err := peer.New(peer.Config{Listener: listener, Identity: caller, Logger: nodetest.DiscardLog()})
 	nodetest.Must(t, err)
 
-	port.Handle(CallKey, k.HandleKey)
+	peer.Handle(port, CallKey, k.HandleKey)
 	nodetest.RunInBackground(t, port)
 
 	nodetest.Eventually(t, "the port connects", func() bool {
-		key, err = port.Call(t.Context(), listener.Addr().String(), CallKey, k.State().Cluster.CAKey)
+		key, err = peer.Ask(t.Context(), port, listener.Addr().String(), CallKey, k.State().Cluster.CAKey)
 		return !peer.IsUnsent(err)
 	})
 	return key, err

@@ -3,7 +3,6 @@ package rekey
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/trust"
 	"github.com/meridian-gtm/meridian/policy"
@@ -19,17 +18,12 @@ type Registrar struct {
 }
 
 // HandleRecord serves [trust.CallRecord].
-func (r Registrar) HandleRecord(ctx context.Context, _ string, body []byte) ([]byte, error) {
-	var progress trust.Progress
-	if err := json.Unmarshal(body, &progress); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-	}
-
+func (r Registrar) HandleRecord(ctx context.Context, _ string, progress trust.Progress) (peer.None, error) {
 	b, err := keyChange(r.State(), peer.CallerOf(ctx), progress)
 	if b == nil {
-		return nil, err
+		return peer.None{}, err
 	}
-	return nil, r.Commit(ctx, b)
+	return peer.None{}, r.Commit(ctx, b)
 }
 
 // keyChange returns the change that records the caller's key and progress, or nil if nothing is new. It takes only what

@@ -13,10 +13,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // Call asks a node for its contacts. [Service.Contacts] serves it.
-const Call = "contacts"
+var Call = peer.Call[struct{}, map[string]Contact]{Name: "contacts"}
 
 // A Contact is what one node knows of another.
 type Contact struct {

@@ -28,7 +28,7 @@ func newService(atPeer Contact, answers bool) *Service {
 			Self:    func() string { return "m1" },
 			Leader:  func() policy.Member { return policy.Member{ID: "m1"} },
 			Silence: func(id string) time.Duration { return map[string]time.Duration{"m3": time.Minute}[id] },
-			Call: func(_ context.Context, _, _ string, _, out any) error {
+			Exchange: func(_ context.Context, _, _ string, _, out any) error {
 				*out.(*map[string]Contact) = map[string]Contact{"m3": atPeer}
 				return nil
 			},

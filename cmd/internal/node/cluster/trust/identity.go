@@ -5,15 +5,15 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// The calls by which a member updates its identity.
-const (
-	CallCertify = "certify"    // takes a certificate request, and returns a Certificate
-	CallRecord  = "record-key" // takes a Progress, and records it with the key of the connection
+var (
+	// CallCertify takes a certificate request.
+	CallCertify = peer.Call[[]byte, Certificate]{Name: "certify", ForAgents: true}
+	// CallRecord records the caller's progress with the key of the connection.
+	CallRecord = peer.Call[Progress, peer.None]{Name: "record-key", ForAgents: true}
 )
 
 // Certificate holds a member's certificate and that of its issuer, in DER.
@@ -53,10 +53,7 @@ func (k *Keeper) updateIdentity(ctx context.Context, source string) error {
 		return nil
 	}
 
-	issue := func(csr []byte) (c Certificate, err error) {
-		err = k.call(ctx, source, CallCertify, csr, &c)
-		return c, err
-	}
+	issue := func(csr []byte) (Certificate, error) { return k.ask(ctx, source, CallCertify, csr) }
 
 	var err error
 	switch {
@@ -81,7 +78,8 @@ func (k *Keeper) updateIdentity(ctx context.Context, source string) error {
 	}
 
 	k.polls.urgent.Store(true) // to see the result
-	return k.call(ctx, source, CallRecord, progress, nil)
+	_, err = k.ask(ctx, source, CallRecord, progress)
+	return err
 }
 
 // claimStreams keeps the member's Raft streams from being closed when its new key is recorded.
@@ -116,10 +114,10 @@ func (k *Keeper) progress(r *Roster, recorded Progress) Progress {
 	return recorded
 }
 
-func (k *Keeper) call(ctx context.Context, addr, name string, in, out any) error {
+func (k *Keeper) ask[In, Out any](ctx context.Context, addr string, call peer.Call[In, Out], in In) (Out, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	return rpc.CallJSON(ctx, k.Port, addr, name, in, out)
+	return peer.Ask(ctx, k.Port, addr, call, in)
 }
 
 // renew implements Renew. The caller must hold k.files.

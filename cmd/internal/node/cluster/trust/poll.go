@@ -2,19 +2,17 @@ package trust
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// CallRoster asks a node for its roster. [Keeper.HandleRoster] serves it.
-const CallRoster = "roster"
+// CallRoster asks a node for its roster, given the digest of the caller's. [Keeper.HandleRoster] serves it.
+var CallRoster = peer.Call[string, *Roster]{Name: "roster", ForAgents: true, Malformed: peer.Ignore}
 
 const (
 	pollInterval = 2 * time.Second
@@ -40,17 +38,16 @@ type reply struct {
 }
 
 // HandleRoster serves [CallRoster]. It sends only the version if the caller has the same content.
-func (k *Keeper) HandleRoster(_ context.Context, from string, body []byte) ([]byte, error) {
+func (k *Keeper) HandleRoster(_ context.Context, from, digest string) (*Roster, error) {
 	if from == k.Port.Identity().NodeID || k.Removed() { // cluster.join may list this node too
-		return json.Marshal(nil)
+		return nil, nil
 	}
 
-	var digest string
 	r := k.Roster()
-	if r != nil && json.Unmarshal(body, &digest) == nil && digest == r.digest() {
+	if r != nil && digest == r.digest() {
 		r = &Roster{At: r.At}
 	}
-	return r.Encode(), nil
+	return r, nil
 }
 
 // IsRefused reports whether for some time the member has reached only nodes with which it cannot authenticate.
@@ -137,7 +134,7 @@ func (k *Keeper) askNodes(ctx context.Context) []reply {
 			r := &replies[i]
 			r.addr = addr
 			r.edge = k.isEdge(addr)
-			r.err = rpc.CallJSON(ctx, k.Port, addr, CallRoster, digest, &r.roster)
+			r.roster, r.err = peer.Ask(ctx, k.Port, addr, CallRoster, digest)
 			if r.roster != nil {
 				time.AfterFunc(lateReplies, cancel)
 			}

@@ -2,12 +2,12 @@ package versions
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -20,7 +20,7 @@ const askTimeout = 3 * time.Second
 // ErrTooOld is wrapped by the errors that are caused by a member's version.
 var ErrTooOld = errors.New("this version runs only beside " + feature.PreviousRelease + " and later")
 
-// Running is what a running member says of itself. The keys are those of every release's reply to [peer.CallStatus].
+// Running is what a running member says of itself. The keys are those of every release's reply to [rpc.CallStatus].
 type Running struct {
 	ID      string `json:"id"`
 	Node    string `json:"node"`
@@ -31,22 +31,15 @@ type Running struct {
 
 func (r Running) isTooOld() bool { return r.Level < feature.Previous }
 
+// callRunning is [rpc.CallStatus] with only the part of the reply that all releases share.
+var callRunning = peer.Call[rpc.StatusRequest, Running]{Spec: rpc.CallStatus.Spec}
+
 // Ask asks the member at addr what it runs. Unless id is empty, the member must have that ID.
-func Ask(ctx context.Context, port *peer.Port, id, addr string) (r Running, err error) {
+func Ask(ctx context.Context, port *peer.Port, id, addr string) (Running, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 
-	err = call(ctx, port, id, addr, peer.CallStatus, &r)
-	return r, err
-}
-
-// call makes a call with an empty request, whatever the member's version.
-func call(ctx context.Context, port *peer.Port, id, addr, name string, out any) error {
-	reply, err := port.CallUnscreened(ctx, id, addr, name, []byte("{}"))
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(reply, out)
+	return peer.Ask(ctx, port.Unscreened(id), addr, callRunning, rpc.StatusRequest{})
 }
 
 // maxNamed is how many members a message names.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/trust"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/journal"
@@ -128,16 +129,20 @@ func askEach[T any](addrs []string, ask func(addr string) (T, error)) (replies [
 	return replies
 }
 
+// callVoters is [rpc.CallAssignment] with only the part of the reply that all releases share.
+var callVoters = peer.Call[rpc.AssignmentRequest, voterList]{Spec: rpc.CallAssignment.Spec}
+
+type voterList struct {
+	Nodes []policy.Member `json:"nodes"`
+}
+
 // listVoters returns the voters' records from an agent's assignment.
 func listVoters(ctx context.Context, port *peer.Port, addr string) ([]policy.Member, error) {
 	ctx, cancel := context.WithTimeout(ctx, assignmentTimeout)
 	defer cancel()
 
-	var assignment struct {
-		Nodes []policy.Member `json:"nodes"`
-	}
-	err := call(ctx, port, "", addr, "assignment", &assignment)
-	return assignment.Nodes, err
+	list, err := peer.Ask(ctx, port.Unscreened(""), addr, callVoters, rpc.AssignmentRequest{})
+	return list.Nodes, err
 }
 
 // askAsAgent is like Ask for an agent, which may not ask for a status. It takes the level that the node lists for itself.

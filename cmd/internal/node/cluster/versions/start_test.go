@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/journal"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
@@ -50,10 +51,10 @@ func startOther(t *testing.T, authority *peer.Authority, level int, voter bool) 
 	port := must(peer.New(peer.Config{Listener: listener, Identity: identity, Logger: discard}))
 	record := policy.Member{ID: "m2", Node: "ns2", Cluster: listener.Addr().String(), Voter: voter, Feature: level}
 
-	port.Handle(peer.CallStatus, func(context.Context, string, []byte) ([]byte, error) {
+	port.Register(rpc.CallStatus.Spec, func(context.Context, string, []byte) ([]byte, error) {
 		return json.Marshal(map[string]any{"id": "m2", "node": "ns2", "voter": voter, "version": "v0.7.0", "able": level})
 	})
-	port.HandleForAgents("assignment", func(context.Context, string, []byte) ([]byte, error) {
+	port.Register(rpc.CallAssignment.Spec, func(context.Context, string, []byte) ([]byte, error) {
 		return json.Marshal(map[string]any{"nodes": []policy.Member{record}})
 	})
 

@@ -24,11 +24,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy/model/notification"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
+// Call asks a node for the summaries of its logs and sidecars. [Watcher.Local] serves it.
+var Call = peer.Call[struct{}, reply]{Name: "requests"}
+
 const (
-	// Call is the name under which the cluster port serves [Watcher.Local].
-	Call = "requests"
 	// Interval is the time between calls of [Watcher.Poll].
 	Interval = time.Second
 

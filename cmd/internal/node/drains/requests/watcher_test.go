@@ -60,7 +60,7 @@ func (c *cluster) start(id string) *Watcher {
 		return json.Unmarshal(data, out)
 	}
 
-	peers := &rpc.Client{Self: func() string { return id }, Silence: func(string) time.Duration { return 0 }, Call: call}
+	peers := &rpc.Client{Self: func() string { return id }, Silence: func(string) time.Duration { return 0 }, Exchange: call}
 	return New(peers, func() *snapshot.Snapshot { return c.snap }, func(notification.Event) {})
 }
 

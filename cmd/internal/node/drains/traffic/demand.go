@@ -3,7 +3,6 @@ package traffic
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"log/slog"
 	"slices"
 	"strings"
@@ -19,7 +18,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/capacity"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
-	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -70,18 +68,13 @@ type mergedCensus struct {
 	retractions uint64
 }
 
+// callCensus asks a node for its encoded censusRecord.
+var callCensus = peer.Call[censusRequest, []byte]{Name: "census"}
+
 // RegisterHandlers registers the call by which other nodes read this node's census.
 func (svc *Demand) RegisterHandlers(port *peer.Port) {
-	port.Handle("census", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var q censusRequest
-		if err := json.Unmarshal(body, &q); err != nil {
-			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-		}
-		data, err := svc.census.summary(time.Now(), q.Week).encode()
-		if err != nil {
-			return nil, err
-		}
-		return json.Marshal(data)
+	peer.Handle(port, callCensus, func(_ context.Context, _ string, q censusRequest) ([]byte, error) {
+		return svc.census.summary(time.Now(), q.Week).encode()
 	})
 }
 
@@ -264,7 +257,7 @@ func (svc *Demand) Merged(ctx context.Context, week bool) *capacity.Demand {
 
 	add(svc.census.summary(time.Now(), week))
 	others := find.Nodes(svc.State(), svc.Peers.Self())
-	for _, reply := range rpc.Broadcast[[]byte](context.WithoutCancel(ctx), svc.Peers, others, mergeTimeout, "census", censusRequest{week}, nil) {
+	for _, reply := range rpc.Broadcast(context.WithoutCancel(ctx), svc.Peers, others, mergeTimeout, callCensus, censusRequest{week}, nil) {
 		if r, err := decodeCensus(reply.Value); err == nil {
 			add(r)
 		} else {

@@ -2,7 +2,6 @@ package traffic
 
 import (
 	"context"
-	"encoding/json"
 	"log/slog"
 	"time"
 
@@ -10,7 +9,6 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
-	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/views/querystats"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -43,22 +41,29 @@ func NewQueries(cfg QueryDeps, started time.Time) *Queries {
 	return s
 }
 
+var (
+	// callStats asks a node for its query rates.
+	callStats = peer.Call[struct{}, querystats.NodeStats]{Name: "stats", Malformed: peer.Ignore}
+	// callSample turns a node's query sampling on or off.
+	callSample = peer.Call[querystats.SampleRequest, querystats.QuerySample]{Name: "sample"}
+	// callQueries asks a node for its sampled queries.
+	callQueries = peer.Call[queriesRequest, querystats.QuerySample]{Name: "queries"}
+)
+
 // RegisterHandlers registers the calls by which other nodes read query rates and control query sampling.
 func (svc *Queries) RegisterHandlers(port *peer.Port) {
-	port.Handle("stats", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(svc.localStats()) })
-	port.Handle("sample", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var r querystats.SampleRequest
-		if err := json.Unmarshal(body, &r); err != nil || r.Every < 0 || r.For > querystats.MaxSamplingPeriod {
-			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
+	peer.Handle(port, callStats, rpc.Plain(func(string, struct{}) querystats.NodeStats { return svc.localStats() }))
+	peer.Handle(port, callSample, func(_ context.Context, _ string, r querystats.SampleRequest) (querystats.QuerySample, error) {
+		if r.Every < 0 || r.For > querystats.MaxSamplingPeriod {
+			return querystats.QuerySample{}, rpc.ErrOutOfRange
 		}
-		return json.Marshal(svc.configureLocal(r))
+		return svc.configureLocal(r), nil
 	})
 
-	port.Handle("queries", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var r queriesRequest
-		if err := json.Unmarshal(body, &r); err != nil || r.Limit < 0 {
-			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
+	peer.Handle(port, callQueries, func(_ context.Context, _ string, r queriesRequest) (querystats.QuerySample, error) {
+		if r.Limit < 0 {
+			return querystats.QuerySample{}, rpc.ErrOutOfRange
 		}
-		return json.Marshal(svc.Sampler.result(r.Limit, time.Now()))
+		return svc.Sampler.result(r.Limit, time.Now()), nil
 	})
 }

@@ -129,7 +129,7 @@ func (svc *Queries) localStats() querystats.NodeStats {
 // Stats returns the query rates of every node, waiting at most a second, and counts of endpoints and services.
 func (svc *Queries) Stats(ctx context.Context) querystats.Summary {
 	state := svc.State()
-	replies := rpc.Broadcast(ctx, svc.Peers, find.Nameservers(state, ""), time.Second, "stats", struct{}{}, func(context.Context) (querystats.NodeStats, error) { return svc.localStats(), nil })
+	replies := rpc.Broadcast(ctx, svc.Peers, find.Nameservers(state, ""), time.Second, callStats, struct{}{}, func(context.Context) (querystats.NodeStats, error) { return svc.localStats(), nil })
 	out := querystats.Summary{Nodes: []querystats.NodeStats{}, Missing: []string{}, Index: state.Index, Services: querystats.ServiceCount{Items: []querystats.DegradedService{}}}
 	for _, r := range replies {
 		if r.Err != nil {

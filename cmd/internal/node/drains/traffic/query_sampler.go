@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/views/querystats"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 const (
@@ -226,12 +227,12 @@ type queriesRequest struct {
 // Sample turns query sampling on or off on every node, waiting at most a second, and returns the resulting status.
 func (svc *Queries) Sample(ctx context.Context, r querystats.SampleRequest) querystats.QuerySample {
 	svc.Log.Info("query sampling changed", "oneOf", r.Every, "for", time.Duration(r.For))
-	return svc.gatherSamples(ctx, "sample", r, func() querystats.QuerySample { return svc.configureLocal(r) }, 0)
+	return svc.gatherSamples(ctx, callSample, r, func() querystats.QuerySample { return svc.configureLocal(r) }, 0)
 }
 
 // Queries returns the latest sampled queries of all nodes, newest first. It waits at most a second.
 func (svc *Queries) Queries(ctx context.Context, limit int) querystats.QuerySample {
-	return svc.gatherSamples(ctx, "queries", queriesRequest{limit}, func() querystats.QuerySample { return svc.Sampler.result(limit, time.Now()) }, limit)
+	return svc.gatherSamples(ctx, callQueries, queriesRequest{limit}, func() querystats.QuerySample { return svc.Sampler.result(limit, time.Now()) }, limit)
 }
 
 // configureLocal turns sampling on or off on this node, and returns its status.
@@ -241,7 +242,7 @@ func (svc *Queries) configureLocal(r querystats.SampleRequest) querystats.QueryS
 }
 
 // gatherSamples makes a sampling call to every node, and merges the replies.
-func (svc *Queries) gatherSamples(ctx context.Context, call string, req any, local func() querystats.QuerySample, limit int) querystats.QuerySample {
+func (svc *Queries) gatherSamples[In any](ctx context.Context, call peer.Call[In, querystats.QuerySample], req In, local func() querystats.QuerySample, limit int) querystats.QuerySample {
 	replies := rpc.Broadcast(ctx, svc.Peers, find.Nameservers(svc.State(), ""), time.Second, call, req, func(context.Context) (querystats.QuerySample, error) { return local(), nil })
 	out := querystats.QuerySample{Items: []querystats.SampledQuery{}, Missing: []string{}}
 	for _, r := range replies {

@@ -88,12 +88,12 @@ func (svc *Service) departures(ctx context.Context, limit int) policy.Departures
 	var both sync.WaitGroup
 	var hasLeader []rpc.Reply[leaderPeriodsReply]
 	both.Go(func() {
-		hasLeader = rpc.Gather(ctx, svc.Peers, members, time.Second, "led", struct{}{}, func(context.Context) (leaderPeriodsReply, error) { return svc.LocalLeaderPeriods(), nil })
+		hasLeader = rpc.Gather(ctx, svc.Peers, members, time.Second, CallLeaderPeriods, struct{}{}, func(context.Context) (leaderPeriodsReply, error) { return svc.LocalLeaderPeriods(), nil })
 	})
 	both.Go(func() {
-		outside = rpc.Gather(ctx, svc.Peers, members, time.Second, "outside", struct{}{}, func(context.Context) ([]observedReply, error) { return svc.Recorder.Prober.results(), nil })
+		outside = rpc.Gather(ctx, svc.Peers, members, time.Second, CallOutside, struct{}{}, func(context.Context) ([]observedReply, error) { return svc.Recorder.Prober.results(), nil })
 	})
-	replies := rpc.Gather(ctx, svc.Peers, members, time.Second, "departures", struct{}{}, func(context.Context) ([]departureReply, error) { return svc.LocalDepartures(), nil })
+	replies := rpc.Gather(ctx, svc.Peers, members, time.Second, CallDepartures, struct{}{}, func(context.Context) ([]departureReply, error) { return svc.LocalDepartures(), nil })
 	both.Wait()
 	out := policy.Departures{Leaderless: leaderlessPeriods(hasLeader), Running: runningSince(hasLeader)}
 	j := newDepartureMerger()

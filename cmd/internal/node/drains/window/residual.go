@@ -2,7 +2,6 @@ package window
 
 import (
 	"context"
-	"encoding/json"
 	"math"
 	"slices"
 	"sync"
@@ -12,7 +11,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/model/tail"
 )
 
@@ -42,12 +40,8 @@ func (svc *Residual) Run(ctx context.Context) error {
 }
 
 // handleSeries answers another node's seriesQuery.
-func (svc *Residual) handleSeries(_ context.Context, _ string, body []byte) ([]byte, error) {
-	var q seriesQuery
-	if err := json.Unmarshal(body, &q); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-	}
-	return json.Marshal(svc.localSeries(q))
+func (svc *Residual) handleSeries(_ context.Context, _ string, q seriesQuery) ([]tail.Series, error) {
+	return svc.localSeries(q), nil
 }
 
 // localSeries returns this node's series that q selects.
@@ -113,7 +107,7 @@ func (svc *Residual) gather(ctx context.Context, q seriesQuery) (all []tail.Seri
 	}
 
 	var parts []tail.Series
-	for _, r := range rpc.Gather(ctx, svc.Peers, find.Voters(svc.State(), ""), time.Second, "series", remote, func(context.Context) ([]tail.Series, error) { return svc.localSeries(q), nil }) {
+	for _, r := range rpc.Gather(ctx, svc.Peers, find.Voters(svc.State(), ""), time.Second, CallSeries, remote, func(context.Context) ([]tail.Series, error) { return svc.localSeries(q), nil }) {
 		if r.Err != nil && (q.AllLogs || svc.mayHideLogs(r.Member)) {
 			missing = append(missing, r.Node)
 		}

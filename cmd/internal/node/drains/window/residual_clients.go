@@ -2,7 +2,6 @@ package window
 
 import (
 	"context"
-	"encoding/json"
 	"log/slog"
 	"maps"
 	"slices"
@@ -13,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
-	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/model/tail"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -35,24 +34,20 @@ type Residual struct {
 	rates    rateStore
 }
 
+var (
+	// CallSeries asks a node for the request rates in its access logs.
+	CallSeries = peer.Call[seriesQuery, []tail.Series]{Name: "series", Forwardable: true}
+	// CallSources asks a node which of its logs cover a query.
+	CallSources = peer.Call[policy.ResidualQuery, logSources]{Name: "sources", Forwardable: true}
+	// CallResidual asks a node which clients still came to drained targets.
+	CallResidual = peer.Call[policy.ResidualQuery, []policy.ResidualTraffic]{Name: "residual", Forwardable: true}
+)
+
 // RegisterHandlers registers the calls by which other nodes read this node's observations.
 func (svc *Residual) RegisterHandlers(port *peer.Port) {
-	port.Handle("series", svc.handleSeries)
-	port.Handle("sources", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var q policy.ResidualQuery
-		if err := json.Unmarshal(body, &q); err != nil {
-			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-		}
-		return json.Marshal(svc.sources(q))
-	})
-
-	port.Handle("residual", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var q policy.ResidualQuery
-		if err := json.Unmarshal(body, &q); err != nil {
-			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-		}
-		return json.Marshal(svc.observed.find(q))
-	})
+	peer.Handle(port, CallSeries, svc.handleSeries)
+	peer.Handle(port, CallSources, rpc.Plain(func(_ string, q policy.ResidualQuery) logSources { return svc.sources(q) }))
+	peer.Handle(port, CallResidual, rpc.Plain(func(_ string, q policy.ResidualQuery) []policy.ResidualTraffic { return svc.observed.find(q) }))
 }
 
 // Observe records which clients were seen at endpoints, as reported by access logs.
@@ -70,7 +65,7 @@ func (svc *Residual) sources(q policy.ResidualQuery) logSources {
 
 // Find asks every node which clients still came to drained targets in a period, and adds their locations.
 func (svc *Residual) Find(ctx context.Context, q policy.ResidualQuery) (out policy.Residuals) {
-	replies := rpc.Gather(ctx, svc.Peers, svc.nodesSince(q.Since), time.Second, "residual", q, func(context.Context) ([]policy.ResidualTraffic, error) { return svc.observed.find(q), nil })
+	replies := rpc.Gather(ctx, svc.Peers, svc.nodesSince(q.Since), time.Second, CallResidual, q, func(context.Context) ([]policy.ResidualTraffic, error) { return svc.observed.find(q), nil })
 	sum := map[observationKey]*policy.ResidualTraffic{}
 	for _, from := range replies {
 		if from.Err != nil {
@@ -120,7 +115,7 @@ func (svc *Residual) nodesSince(since time.Time) []policy.Member {
 // period. A log that merely ends may no longer be sent.
 func (svc *Residual) logsCover(ctx context.Context, q policy.ResidualQuery) bool {
 	naming, current := map[string]bool{}, map[string]bool{}
-	for _, r := range rpc.Gather(ctx, svc.Peers, svc.nodesSince(q.Since), time.Second, "sources", q, func(context.Context) (logSources, error) { return svc.sources(q), nil }) {
+	for _, r := range rpc.Gather(ctx, svc.Peers, svc.nodesSince(q.Since), time.Second, CallSources, q, func(context.Context) (logSources, error) { return svc.sources(q), nil }) {
 		if r.Err != nil {
 			return false
 		}

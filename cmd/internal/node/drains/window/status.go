@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,7 +16,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -95,7 +93,7 @@ func (svc *Service) windows(ctx context.Context, peers *rpc.Client, list []polic
 	}
 
 	req := Request{list, wait}
-	replies := rpc.Gather(ctx, peers, find.Nameservers(svc.State(), ""), limit, "window", req, func(ctx context.Context) ([]Reply, error) { return svc.LocalWindows(ctx, req), nil })
+	replies := rpc.Gather(ctx, peers, find.Nameservers(svc.State(), ""), limit, CallWindows, req, func(ctx context.Context) ([]Reply, error) { return svc.LocalWindows(ctx, req), nil })
 	windows := make([]policy.Window, len(list))
 	for k, q := range list {
 		nodes := make([]policy.NodeWindow, len(replies))
@@ -302,23 +300,26 @@ func (c *replyCache) merge(q policy.WindowQuery, replies []policy.NodeWindow) []
 	return nodes
 }
 
+var (
+	// CallWindows asks a node for its part of some TTL windows.
+	CallWindows = peer.Call[Request, []Reply]{Name: "window", Forwardable: true}
+	// CallDepartures asks a node for its departures.
+	CallDepartures = peer.Call[struct{}, []departureReply]{Name: "departures", Forwardable: true, Malformed: peer.Ignore}
+	// CallLeaderPeriods asks a node when it has had a leader.
+	CallLeaderPeriods = peer.Call[struct{}, leaderPeriodsReply]{Name: "led", Forwardable: true, Malformed: peer.Ignore}
+	// CallOutside asks a node for the results of its answer prober.
+	CallOutside = peer.Call[struct{}, []observedReply]{Name: "outside", Forwardable: true, Malformed: peer.Ignore}
+)
+
 // RegisterHandlers registers the calls by which other nodes read this node's windows and departures.
 func (svc *Service) RegisterHandlers(port *peer.Port) {
-	port.Handle("window", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		var req Request
-		if err := json.Unmarshal(body, &req); err != nil {
-			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-		}
+	peer.Handle(port, CallWindows, func(ctx context.Context, _ string, req Request) ([]Reply, error) {
 		ctx, cancel := context.WithTimeout(ctx, rpc.ConfirmTimeout-100*time.Millisecond)
 		defer cancel()
-		return json.Marshal(svc.LocalWindows(ctx, req))
+		return svc.LocalWindows(ctx, req), nil
 	})
 
-	port.Handle("departures", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(svc.LocalDepartures()) })
-	port.Handle("led", func(context.Context, string, []byte) ([]byte, error) {
-		return json.Marshal(svc.LocalLeaderPeriods())
-	})
-	port.Handle("outside", func(context.Context, string, []byte) ([]byte, error) {
-		return json.Marshal(svc.Recorder.Prober.results())
-	})
+	peer.Handle(port, CallDepartures, rpc.Plain(func(string, struct{}) []departureReply { return svc.LocalDepartures() }))
+	peer.Handle(port, CallLeaderPeriods, rpc.Plain(func(string, struct{}) leaderPeriodsReply { return svc.LocalLeaderPeriods() }))
+	peer.Handle(port, CallOutside, rpc.Plain(func(string, struct{}) []observedReply { return svc.Recorder.Prober.results() }))
 }

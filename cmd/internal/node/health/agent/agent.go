@@ -2,7 +2,6 @@ package agent
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -76,8 +75,8 @@ type Agent struct {
 
 	instance   string // tells this process from one that runs on a copy of its data
 	id         atomic.Pointer[string]
-	assignment atomic.Pointer[assignment] // nil until a node has sent one
-	turn       int                        // selects the node to ask next
+	assignment atomic.Pointer[rpc.Assignment] // nil until a node has sent one
+	turn       int                            // selects the node to ask next
 
 	mu          sync.Mutex
 	inFlight    map[string]bool // addresses with a request in flight
@@ -139,33 +138,30 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 	}
 
 	membership.ServeInstance(a.port, a.instance)
-	a.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		return vantage.HandleEvidence(a.prober, body)
-	})
-	a.port.Handle("resolve", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		return a.lookups.HandleResolve(ctx, body)
-	})
-	a.port.Handle("probe", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		return vantage.HandleProbe(ctx, a.prober, a.findCheck, body)
-	})
-
-	a.port.Handle(peer.CallStatus, func(context.Context, string, []byte) ([]byte, error) {
-		now := time.Now()
-		st := policy.MemberStatus{Member: a.ownRecord(), Reachable: true, Version: a.opts.Version, Certificate: alarms.CertificateStatus(a.port.Identity(), now)}
-		alarms.AddCrashLoop(&st.Alarms, a.crashes)
-		a.configFile.AddAlarms(&st.Alarms)
-		stalls := a.stalls()
-		stalls.Add(&st.Alarms)
-
-		var expiring []policy.SeenCertificate
-		if stalls.Prober == nil { // it asks the prober
-			expiring = alarms.ExpiringForPeers(a.prober.Certificates(), now)
-			alarms.AddAbstention(&st.Alarms, a.references.Abstaining(), false)
-			vantage.AddOwnAlarms(&st.Alarms, a.prober, a.references)
-		}
-		return json.Marshal(rpc.StatusReply{MemberStatus: st, At: now, Able: feature.Latest, Expiring: expiring})
-	})
+	vantage.ServeProber(a.port, a.prober, a.findCheck)
+	peer.Handle(a.port, hostnames.CallResolve, a.lookups.HandleResolve)
+	peer.Handle(a.port, callStatus, a.handleStatus)
 	return a, nil
+}
+
+// callStatus is [rpc.CallStatus] as an agent serves it, which has no use for the request.
+var callStatus = peer.Call[struct{}, rpc.StatusReply]{Name: rpc.CallStatus.Name, Malformed: peer.Ignore}
+
+func (a *Agent) handleStatus(context.Context, string, struct{}) (rpc.StatusReply, error) {
+	now := time.Now()
+	st := policy.MemberStatus{Member: a.ownRecord(), Reachable: true, Version: a.opts.Version, Certificate: alarms.CertificateStatus(a.port.Identity(), now)}
+	alarms.AddCrashLoop(&st.Alarms, a.crashes)
+	a.configFile.AddAlarms(&st.Alarms)
+	stalls := a.stalls()
+	stalls.Add(&st.Alarms)
+
+	var expiring []policy.SeenCertificate
+	if stalls.Prober == nil { // it asks the prober
+		expiring = alarms.ExpiringForPeers(a.prober.Certificates(), now)
+		alarms.AddAbstention(&st.Alarms, a.references.Abstaining(), false)
+		vantage.AddOwnAlarms(&st.Alarms, a.prober, a.references)
+	}
+	return rpc.StatusReply{MemberStatus: st, At: now, Able: feature.Latest, Expiring: expiring}, nil
 }
 
 // stalls returns what holds up the prober. It never blocks.
@@ -256,8 +252,8 @@ func (a *Agent) runReporter(ctx context.Context) error {
 			}
 			return r
 		},
-		Send: func(ctx context.Context, addr, call string, body []byte) error {
-			reply, err := a.port.Call(ctx, addr, call, body)
+		Send: func(ctx context.Context, addr string, call vantage.ReportCall, body []byte) error {
+			reply, err := peer.Ask(ctx, a.port, addr, call, body)
 			vantage.FollowReply(a.prober, reply)
 			return err
 		},

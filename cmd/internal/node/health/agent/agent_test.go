@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/agent"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
@@ -149,7 +150,7 @@ pools:
 	})
 
 	for _, name := range []string{"settle", "status", "evidence", "probe", "raft.propose", "raft.member"} {
-		if _, err := a.TestPort().Call(t.Context(), first.Cluster.Listen, name, []byte("{}")); err == nil || !strings.Contains(err.Error(), "is for nodes") {
+		if _, err := a.TestPort().Send(t.Context(), first.Cluster.Listen, name, []byte("{}")); err == nil || !strings.Contains(err.Error(), "is for nodes") {
 			t.Errorf("an agent's call %q: %v", name, err)
 		}
 	}
@@ -180,14 +181,14 @@ pools:
 	reply.DNS = []string{"192.0.2.1:53"}
 	reply.API = "192.0.2.1:80"
 
-	if err := rpc.CallJSON(t.Context(), a.TestPort(), first.Cluster.Listen, "announce", reply, nil); err != nil {
+	if _, err := peer.Ask(t.Context(), a.TestPort(), first.Cluster.Listen, membership.CallAnnounce, reply); err != nil {
 		t.Fatal(err)
 	}
 	if is, _ := nodetest.MemberOf(n, "probe1"); !is.Agent || is.Absent || is.Voter || len(is.DNS) > 0 || is.API != "" {
 		t.Errorf("an agent has made itself %+v", is)
 	}
 	reply.Cluster = first.Cluster.Listen
-	if err := rpc.CallJSON(t.Context(), a.TestPort(), first.Cluster.Listen, "announce", reply, nil); apierr.KindOf(err) != apierr.Conflict {
+	if _, err := peer.Ask(t.Context(), a.TestPort(), first.Cluster.Listen, membership.CallAnnounce, reply); apierr.KindOf(err) != apierr.Conflict {
 		t.Errorf("an agent at a node's address: %v", err)
 	}
 
@@ -220,7 +221,7 @@ pools:
 		return r.StatusCode
 	}
 	nodetest.Eventually(t, "it is ready", func() bool { return page("/readyz") == 200 && page("/metrics") == 200 })
-	cert, err := b.TestPort().Call(t.Context(), first.Cluster.Listen, "renew", []byte("no request"))
+	cert, err := peer.Ask(t.Context(), b.TestPort(), first.Cluster.Listen, membership.CallRenew, []byte("no request"))
 	if err == nil {
 		t.Errorf("a certificate for no request: %x", cert)
 	}
@@ -237,7 +238,7 @@ pools:
 		t.Fatal(err)
 	}
 	nodetest.Eventually(t, "it knows that it was removed", func() bool { return !b.TestAssigned() && page("/readyz") == http.StatusServiceUnavailable })
-	if err := rpc.CallJSON(t.Context(), b.TestPort(), first.Cluster.Listen, "assignment", struct{}{}, nil); err == nil {
+	if _, err := peer.Ask(t.Context(), b.TestPort(), first.Cluster.Listen, rpc.CallAssignment, rpc.AssignmentRequest{}); err == nil {
 		t.Error("it is answered still")
 	}
 	nodetest.Eventually(t, "the node decides alone again", func() bool {

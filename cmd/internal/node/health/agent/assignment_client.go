@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // assignedAddrs returns the cluster addresses in the last assignment.
@@ -35,7 +36,7 @@ func (a *Agent) pollAssignment(ctx context.Context) {
 	}
 
 	a.inFlight[addr] = true
-	req := assignmentRequest{}
+	req := rpc.AssignmentRequest{}
 	if t := a.assignment.Load(); t != nil {
 		req.Have = t.Digest
 	}
@@ -44,8 +45,7 @@ func (a *Agent) pollAssignment(ctx context.Context) {
 		limit, cancel := context.WithTimeout(ctx, assignmentTimeout)
 		defer cancel()
 
-		var next assignment
-		err := rpc.CallJSON(limit, a.port, addr, "assignment", req, &next)
+		next, err := peer.Ask(limit, a.port, addr, rpc.CallAssignment, req)
 
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -59,7 +59,7 @@ func (a *Agent) pollAssignment(ctx context.Context) {
 
 // applyAssignment applies a node's response to an assignment request. It ignores assignments older than the current
 // one, because nodes may lag.
-func (a *Agent) applyAssignment(addr string, next assignment, err error) {
+func (a *Agent) applyAssignment(addr string, next rpc.Assignment, err error) {
 	old := a.assignment.Load()
 	switch {
 	case a.removed: // a lagging node must not revive the agent

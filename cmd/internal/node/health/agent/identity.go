@@ -183,12 +183,13 @@ func (a *Agent) runMaintenance(ctx context.Context) error {
 }
 
 // maintainMembership announces changes in the agent's member record, and renews its certificate when that is due.
-func (a *Agent) maintainMembership(ctx context.Context, t *assignment) {
+func (a *Agent) maintainMembership(ctx context.Context, t *rpc.Assignment) {
 	m := a.ownRecord()
 	m.Absent = t.Self.Absent
 	if !reflect.DeepEqual(m, t.Self) { // only the leader decides absence
 		a.tryEachNode(ctx, "sending this agent's details to the cluster", func(ctx context.Context, addr string) error {
-			return rpc.CallJSON(ctx, a.port, addr, "announce", m, nil)
+			_, err := peer.Ask(ctx, a.port, addr, membership.CallAnnounce, m)
+			return err
 		})
 	}
 
@@ -214,7 +215,7 @@ func (a *Agent) tryEachNode(ctx context.Context, operation string, do func(ctx c
 // renewCertificate has the node at addr issue a new certificate, and starts using it.
 func (a *Agent) renewCertificate(ctx context.Context, addr string) error {
 	return a.trust.Renew(func(csr []byte) (trust.Certificate, error) {
-		cert, err := a.port.Call(ctx, addr, "renew", csr)
+		cert, err := peer.Ask(ctx, a.port, addr, membership.CallRenew, csr)
 		return trust.Certificate{CA: a.port.Identity().Authority, Leaf: cert}, err
 	})
 }

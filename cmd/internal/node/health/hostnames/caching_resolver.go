@@ -2,7 +2,6 @@ package hostnames
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -18,9 +17,9 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/host/resolver"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // The limits for resolving endpoints' hostnames. They apply whether or not lookups succeed.
@@ -272,13 +271,12 @@ func (r *Resolver) Results(ctx context.Context, names []dnszone.Name) []health.L
 	return results
 }
 
-// HandleResolve serves another node's request to resolve names.
-func (r *Resolver) HandleResolve(ctx context.Context, body []byte) ([]byte, error) {
-	var names []dnszone.Name
-	if err := json.Unmarshal(body, &names); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-	}
+// CallResolve asks a node or an agent to resolve names.
+var CallResolve = peer.Call[[]dnszone.Name, []health.Lookup]{Name: "resolve"}
+
+// HandleResolve serves [CallResolve].
+func (r *Resolver) HandleResolve(ctx context.Context, _ string, names []dnszone.Name) ([]health.Lookup, error) {
 	ctx, cancel := context.WithTimeout(ctx, firstLookupWait)
 	defer cancel()
-	return json.Marshal(r.Results(ctx, names))
+	return r.Results(ctx, names), nil
 }

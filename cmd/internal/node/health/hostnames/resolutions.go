@@ -84,7 +84,7 @@ func (svc *Service) lookUp(ctx context.Context, s *policy.State, names []dnszone
 
 	vantages := slices.DeleteFunc(find.Vantages(s), func(m policy.Member) bool { return m.Absent })
 	local := func(ctx context.Context) ([]health.Lookup, error) { return svc.Resolver.Results(ctx, names), nil }
-	replies := rpc.Broadcast(ctx, svc.Peers, vantages, firstLookupWait, "resolve", names, local)
+	replies := rpc.Broadcast(ctx, svc.Peers, vantages, firstLookupWait, CallResolve, names, local)
 	var owners []dnszone.Name
 	for _, r := range replies {
 		for _, l := range r.Value {

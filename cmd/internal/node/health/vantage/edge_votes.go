@@ -7,13 +7,14 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // An edge gets no reports, and fetches them from the voters while it needs them. As with reports that are sent, it gets
 // updates once it has the whole report.
 
 // CallVotes is the call in which an edge sends a [VotesRequest]. [VoteServer.Serve] serves it.
-const CallVotes = "votes"
+var CallVotes = peer.Call[VotesRequest, VotesReply]{Name: "votes"}
 
 // A VotesRequest names the vantages whose reports an edge wants, by member ID, each with the report that it has.
 type VotesRequest map[string]ReportVersion

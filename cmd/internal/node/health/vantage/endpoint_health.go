@@ -253,7 +253,7 @@ func (svc *Inspector) gatherSamples(ctx context.Context, s *policy.State, req Ev
 	slices.SortFunc(members, func(a, b policy.Member) int {
 		return cmp.Or(strings.Compare(a.Node, b.Node), strings.Compare(a.ID, b.ID))
 	})
-	return rpc.Broadcast(ctx, svc.Peers, members, evidenceTimeout, "evidence", req, func(context.Context) (EvidenceReply, error) {
+	return rpc.Broadcast(ctx, svc.Peers, members, evidenceTimeout, CallEvidence, req, func(context.Context) (EvidenceReply, error) {
 		return CollectEvidence(svc.Vantage.Prober, req), nil
 	})
 }

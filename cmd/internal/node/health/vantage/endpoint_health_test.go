@@ -2,7 +2,6 @@ package vantage
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -160,12 +159,8 @@ func TestHandleProbe(t *testing.T) {
 	n := newTestInspector(t, s)
 	c := s.Checks()[0]
 
-	req := func(r ProbeRequest) ([]byte, error) {
-		body, err := json.Marshal(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return HandleProbe(t.Context(), n.Vantage.Prober, n.Vantage.Checks(s).Get, body)
+	req := func(r ProbeRequest) (policy.ProbeResult, error) {
+		return handleProbe(t.Context(), n.Vantage.Prober, n.Vantage.Checks(s).Get, r)
 	}
 	if _, err := req(ProbeRequest{Check: c.ID, Key: c.Key + 1}); apierr.KindOf(err) != apierr.Conflict {
 		t.Errorf("at another revision: %v", err)
@@ -174,10 +169,9 @@ func TestHandleProbe(t *testing.T) {
 		t.Errorf("of no check: %v", err)
 	}
 
-	answer, err := req(ProbeRequest{Check: c.ID, Key: c.Key})
-	var r policy.ProbeResult
-	if err != nil || json.Unmarshal(answer, &r) != nil || r.Check != c.ID || !r.Evidence.OK {
-		t.Errorf("probe request gave %s, %v; want a successful result for %s", answer, err, c.ID)
+	r, err := req(ProbeRequest{Check: c.ID, Key: c.Key})
+	if err != nil || r.Check != c.ID || !r.Evidence.OK {
+		t.Errorf("probe request gave %+v, %v; want a successful result for %s", r, err, c.ID)
 	}
 }
 

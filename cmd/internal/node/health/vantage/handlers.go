@@ -2,11 +2,12 @@ package vantage
 
 import (
 	"context"
-	"encoding/json"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/probes"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // EvidenceRequest asks a vantage for its recent samples of some checks.
@@ -26,37 +27,32 @@ func CollectEvidence(p *probes.Prober, req EvidenceRequest) EvidenceReply {
 	return answer
 }
 
-// HandleEvidence serves another node's request for a prober's samples.
-func HandleEvidence(p *probes.Prober, body []byte) ([]byte, error) {
-	var req EvidenceRequest
-	if err := json.Unmarshal(body, &req); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-	}
-	return json.Marshal(CollectEvidence(p, req))
-}
-
 // ProbeRequest asks a vantage to run a check once. Key identifies the check's revision.
 type ProbeRequest struct {
 	Check string `json:"check"`
 	Key   uint64 `json:"key"`
 }
 
-// HandleProbe serves another node's request for an immediate probe. It looks the check up in the vantage's own list, so
-// a caller cannot choose an arbitrary target.
-func HandleProbe(ctx context.Context, p *probes.Prober, find func(check string) *policy.Check, body []byte) ([]byte, error) {
-	var req ProbeRequest
-	if err := json.Unmarshal(body, &req); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-	}
+var (
+	// CallEvidence asks a vantage for its prober's samples.
+	CallEvidence = peer.Call[EvidenceRequest, EvidenceReply]{Name: "evidence"}
+	// callProbe asks a vantage for an immediate probe.
+	callProbe = peer.Call[ProbeRequest, policy.ProbeResult]{Name: "probe"}
+)
 
+// ServeProber registers the calls by which nodes reach a vantage's prober. find looks a check up in the vantage's list.
+func ServeProber(port *peer.Port, p *probes.Prober, find func(check string) *policy.Check) {
+	peer.Handle(port, CallEvidence, rpc.Plain(func(_ string, req EvidenceRequest) EvidenceReply { return CollectEvidence(p, req) }))
+	peer.Handle(port, callProbe, func(ctx context.Context, _ string, req ProbeRequest) (policy.ProbeResult, error) {
+		return handleProbe(ctx, p, find, req)
+	})
+}
+
+// handleProbe serves callProbe. It probes only what find returns, so a caller cannot choose an arbitrary target.
+func handleProbe(ctx context.Context, p *probes.Prober, find func(check string) *policy.Check, req ProbeRequest) (policy.ProbeResult, error) {
 	c := find(req.Check)
 	if c == nil || c.Key != req.Key {
-		return nil, apierr.Errorf(apierr.Conflict, "the node or agent that was asked to probe does not have the latest version of this health check yet; try again in a moment")
+		return policy.ProbeResult{}, apierr.Errorf(apierr.Conflict, "the node or agent that was asked to probe does not have the latest version of this health check yet; try again in a moment")
 	}
-
-	r, err := p.ProbeNow(ctx, *c)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(r)
+	return p.ProbeNow(ctx, *c)
 }

@@ -2,7 +2,6 @@ package vantage
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/history"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -126,12 +124,15 @@ func (svc *Inspector) History(ctx context.Context, q policy.HistoryQuery) (polic
 	return h, nil
 }
 
+// callHistory asks a node for its part of the history.
+var callHistory = peer.Call[historyRequest, historyReply]{Name: "history"}
+
 // gatherHistory returns each node's history: this node's first, then the others' by label. Agents keep none.
 func (svc *Inspector) gatherHistory(ctx context.Context, s *policy.State, req historyRequest) []rpc.Reply[historyReply] {
 	members := find.Voters(s, svc.ID())
 	slices.SortFunc(members, func(a, b policy.Member) int { return strings.Compare(a.Node+a.ID, b.Node+b.ID) })
 	members = append([]policy.Member{{ID: svc.ID(), Node: svc.Node}}, members...)
-	return rpc.Broadcast(ctx, svc.Peers, members, rpc.ConfirmTimeout, "history", req, func(context.Context) (historyReply, error) { return svc.localHistory(req) })
+	return rpc.Broadcast(ctx, svc.Peers, members, rpc.ConfirmTimeout, callHistory, req, func(context.Context) (historyReply, error) { return svc.localHistory(req) })
 }
 
 // mergeHistory merges the nodes' histories of a check. Samples stay separate by vantage. Each point of the verdict
@@ -175,16 +176,11 @@ func mergeHistory(c *policy.CheckHistory, replies []rpc.Reply[historyReply]) {
 
 // RegisterHandlers registers the calls by which other nodes try checks here and read this node's history.
 func (svc *Inspector) RegisterHandlers(port *peer.Port) {
-	port.Handle(callTrial, svc.handleTrial)
-	port.Handle("history", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var req historyRequest
-		if err := json.Unmarshal(body, &req); err != nil || req.Step < history.Resolution || req.From < req.To || req.From > history.Retention+time.Hour || int64((req.From-req.To)/req.Step) > history.MaxPoints+1 {
-			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
+	peer.Handle(port, callTrial, svc.handleTrial)
+	peer.Handle(port, callHistory, func(_ context.Context, _ string, req historyRequest) (historyReply, error) {
+		if req.Step < history.Resolution || req.From < req.To || req.From > history.Retention+time.Hour || int64((req.From-req.To)/req.Step) > history.MaxPoints+1 {
+			return nil, rpc.ErrOutOfRange
 		}
-		answer, err := svc.localHistory(req)
-		if err != nil {
-			return nil, err
-		}
-		return json.Marshal(answer)
+		return svc.localHistory(req)
 	})
 }

@@ -45,7 +45,7 @@ func (svc *Inspector) Probe(ctx context.Context, id, label, monitor string) (pol
 	} else {
 		limit, cancel := context.WithTimeout(ctx, time.Duration(c.Monitor.Timeout+c.Monitor.MaxRoundTripCredit())+evidenceTimeout)
 		defer cancel()
-		err = svc.Peers.Call(limit, m.Cluster, "probe", ProbeRequest{Check: c.ID, Key: c.Key}, &r)
+		r, err = svc.Peers.Ask(limit, m.Cluster, callProbe, ProbeRequest{Check: c.ID, Key: c.Key})
 		if lost := new(peer.CallError); errors.As(err, &lost) {
 			err = apierr.Errorf(apierr.Unavailable, "vantage %s %s", m.Node, unreachableText(lost.Err))
 		}

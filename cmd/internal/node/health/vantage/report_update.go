@@ -10,17 +10,17 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
+// CallUpdate is the call that carries an update.
+//
 // Once a node has a vantage's report, it gets updates instead. An update is the digest of the whole report, followed by
 // a report with only some opinions: those that have changed, and a few more in turn, for their latencies. The node
 // merges them into its copy, and accepts the result only if it has that digest. Otherwise it gets the whole report.
-const (
-	// CallUpdate is the call that carries an update.
-	CallUpdate = "report-update"
+var CallUpdate = ReportCall{Name: "report-update", ForAgents: true}
 
-	latencyRefresh = 10 * time.Second // in which updates carry every opinion once
-)
+const latencyRefresh = 10 * time.Second // in which updates carry every opinion once
 
 // digest identifies all that a report says, except for its sequence number and latencies.
 type digest [sha256.Size]byte
@@ -184,7 +184,7 @@ func applyUpdate(earlier policy.Report, body []byte) (r policy.Report, err error
 }
 
 // HandleUpdate is like HandleReport, for an update to the member's last report.
-func (v *Vantage) HandleUpdate(_ context.Context, from string, body []byte) ([]byte, error) {
+func (v *Vantage) HandleUpdate(_ context.Context, from string, body peer.Raw) (peer.Raw, error) {
 	earlier, ok := v.Reports.latest(from)
 	if !ok {
 		return nil, errNeedReport

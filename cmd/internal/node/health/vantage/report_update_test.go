@@ -66,7 +66,7 @@ func (l *reportLink) current() policy.Report {
 	return r
 }
 
-func (l *reportLink) send(ctx context.Context, _, call string, body []byte) error {
+func (l *reportLink) send(ctx context.Context, _ string, call ReportCall, body []byte) error {
 	l.mu.Lock()
 	there := l.delay + l.delayNext
 	back := l.delay
@@ -85,13 +85,13 @@ func (l *reportLink) send(ctx context.Context, _, call string, body []byte) erro
 	return err
 }
 
-func (l *reportLink) receive(ctx context.Context, call string, body []byte) (err error) {
+func (l *reportLink) receive(ctx context.Context, call ReportCall, body []byte) (err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
 	l.bytes += len(body)
 	switch {
-	case call != CallUpdate:
+	case call.Name != CallUpdate.Name:
 		l.wholes++
 		_, err = l.node.HandleReport(ctx, "m1", body)
 	case l.stale:

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // A vantage sends its report, or an update to it, once in each period. The period grows with the report, so that
@@ -44,6 +45,13 @@ func NewBytesCounter(registry *prometheus.Registry) prometheus.Counter {
 	return c
 }
 
+// A ReportCall carries a report or an update. The request is raw, because a [Reporter] encodes it once for all nodes, and
+// counts its bytes. The reply is for [FollowReply].
+type ReportCall = peer.Call[peer.Raw, peer.Raw]
+
+// CallReport carries a whole report. [Vantage.HandleReport] serves it.
+var CallReport = ReportCall{Name: "report", ForAgents: true}
+
 // Reporter sends a vantage's report to every node once in each period: at its end, or immediately when an opinion
 // changes. A slow node does not delay the others, and gets the newest report next. Every message stems from a call to
 // Current, so a prober that hangs falls silent, like one that is Blocked.
@@ -53,7 +61,7 @@ type Reporter struct {
 	Blocked      func() bool // reports whether the prober cannot start probes; may be nil
 	Changed      <-chan struct{}
 	DeliverLocal func(policy.Report) // delivers the report locally
-	Send         func(ctx context.Context, addr, call string, body []byte) error
+	Send         func(ctx context.Context, addr string, call ReportCall, body []byte) error
 	BytesSent    prometheus.Counter // counts the bytes sent
 
 	mu         sync.Mutex
@@ -187,7 +195,7 @@ func (r *Reporter) deliver(ctx context.Context, addr string, remote *remoteCopy,
 	}
 
 	remote.forget()
-	if r.send(ctx, addr, "report", latest.whole) == nil {
+	if r.send(ctx, addr, CallReport, latest.whole) == nil {
 		remote.confirm(latest)
 	}
 	return false
@@ -197,7 +205,7 @@ func (r *Reporter) deliver(ctx context.Context, addr string, remote *remoteCopy,
 const slowestLink = 32 << 10
 
 // send makes one call, with a timeout that allows for its size.
-func (r *Reporter) send(ctx context.Context, addr, call string, body []byte) error {
+func (r *Reporter) send(ctx context.Context, addr string, call ReportCall, body []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, maxReportPeriod+time.Duration(len(body))*time.Second/slowestLink)
 	defer cancel()
 

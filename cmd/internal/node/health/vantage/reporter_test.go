@@ -31,7 +31,7 @@ func TestReportsAtAConstantRate(t *testing.T) {
 				return policy.Report{Vantage: "m1", Opinions: make([]policy.Opinion, opinions.Load())}
 			},
 			Changed: changed, DeliverLocal: func(policy.Report) {},
-			Send: func(context.Context, string, string, []byte) error {
+			Send: func(context.Context, string, ReportCall, []byte) error {
 				mu.Lock()
 				defer mu.Unlock()
 				sent = append(sent, time.Since(began))
@@ -101,7 +101,7 @@ func TestBlockedProberSendsNothing(t *testing.T) {
 			Current:      func() policy.Report { return policy.Report{Vantage: "m1"} },
 			Blocked:      blocked.Load,
 			DeliverLocal: func(policy.Report) { delivered.Add(1) },
-			Send: func(context.Context, string, string, []byte) error {
+			Send: func(context.Context, string, ReportCall, []byte) error {
 				delivered.Add(1)
 				return nil
 			},

@@ -2,7 +2,6 @@ package vantage
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"strings"
 	"sync"
@@ -13,12 +12,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-const (
-	// callTrial asks a node to probe checks that are not stored. The caller chooses the targets, so agents may not call it.
-	callTrial = "trial"
+// callTrial asks a node to probe checks that are not stored. The caller chooses the targets, so agents may not call it.
+var callTrial = peer.Call[trialRequest, trialReply]{Name: "trial"}
 
+const (
 	trialWait  = 5 * time.Second // for the limits on on-demand probes, beyond the time that the probes take
 	trialRetry = 200 * time.Millisecond
 	trialGap   = 2 * time.Second / policy.MaxTargetRate // between the probes of all trials on a node
@@ -120,12 +120,8 @@ func judgeTrial(c *policy.Check, replies []rpc.Reply[trialReply]) policy.TrialRe
 }
 
 // handleTrial serves callTrial.
-func (svc *Inspector) handleTrial(ctx context.Context, _ string, body []byte) ([]byte, error) {
-	var req trialRequest
-	if err := json.Unmarshal(body, &req); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-	}
-	return json.Marshal(svc.tryAll(ctx, req[svc.ID()]))
+func (svc *Inspector) handleTrial(ctx context.Context, _ string, req trialRequest) (trialReply, error) {
+	return svc.tryAll(ctx, req[svc.ID()]), nil
 }
 
 // tryAll probes the checks concurrently.

@@ -18,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 	"github.com/meridian-gtm/meridian/policy/views/alarm"
 	"github.com/meridian-gtm/meridian/probes"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // Vantage is a node's part in health checking. It decides which checks the node probes, and holds the reports of all
@@ -140,7 +141,7 @@ func (v *Vantage) AddReport(r policy.Report) {
 }
 
 // HandleReport serves a report from another member. The reply to an agent holds the other vantages' suspicions.
-func (v *Vantage) HandleReport(_ context.Context, from string, body []byte) ([]byte, error) {
+func (v *Vantage) HandleReport(_ context.Context, from string, body peer.Raw) (peer.Raw, error) {
 	var r policy.Report
 	if err := r.UnmarshalBinary(body); err != nil {
 		return nil, err

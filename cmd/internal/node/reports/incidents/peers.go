@@ -12,12 +12,13 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/history"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/units"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // These are the calls in which nodes copy each other's history. The protocol calls a segment a page.
-const (
-	CallSegments = "history-pages"
-	CallStates   = "history-states"
+var (
+	CallSegments = peer.Call[SegmentsRequest, segmentsReply]{Name: "history-pages"}
+	CallStates   = peer.Call[StatesRequest, statesReply]{Name: "history-states"}
 )
 
 const (
@@ -122,8 +123,8 @@ func (r *Recorder) copySegmentsOf(ctx context.Context, m policy.Member) error {
 	var heads []*segment
 
 	for {
-		var reply segmentsReply
-		if err := r.Peers.Call(ctx, m.Cluster, CallSegments, req, &reply); err != nil {
+		reply, err := r.Peers.Ask(ctx, m.Cluster, CallSegments, req)
+		if err != nil {
 			return err
 		}
 
@@ -245,7 +246,7 @@ func (r *Recorder) copyStatesOf(ctx context.Context, m policy.Member, gaps spans
 	}
 
 	req := StatesRequest{Spans: gaps}
-	reply := rpc.Broadcast[statesReply](ctx, r.Peers, []policy.Member{m}, copyTimeout, CallStates, req, nil)[0]
+	reply := rpc.Broadcast(ctx, r.Peers, []policy.Member{m}, copyTimeout, CallStates, req, nil)[0]
 	if reply.Err != nil || reply.Value.Problem != "" {
 		return false
 	}

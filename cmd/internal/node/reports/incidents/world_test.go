@@ -2,7 +2,6 @@ package incidents
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -19,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/geo"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
@@ -132,9 +132,9 @@ func (w *world) start(node, dir string) *Recorder {
 		Dir:  dir,
 		Log:  slog.New(slog.NewTextHandler(errorLog{w}, &slog.HandlerOptions{Level: slog.LevelError})),
 		Peers: &rpc.Client{
-			Self:    func() string { return node },
-			Silence: func(string) time.Duration { return 0 },
-			Call:    call,
+			Self:     func() string { return node },
+			Silence:  func(string) time.Duration { return 0 },
+			Exchange: call,
 		},
 		State:    func() *policy.State { return w.snap.State },
 		Snapshot: func() *snapshot.Snapshot { return w.snap },
@@ -165,19 +165,24 @@ func (l errorLog) Write(line []byte) (int, error) {
 
 // call delivers a call to a running node, through JSON as the real protocol does.
 func (w *world) call(ctx context.Context, addr, name string, in, out any) error {
-	peer := w.nodes[addr]
-	if peer == nil {
+	node := w.nodes[addr]
+	if node == nil {
 		return errors.New("unreachable")
 	}
 
-	handle := rpc.JSONHandler(peer.Segments)
-	if name == CallStates {
-		handle = rpc.JSONHandler(peer.States)
-	}
+	handlers := handlerMap{}
+	peer.Handle(handlers, CallSegments, rpc.Plain(node.Segments))
+	peer.Handle(handlers, CallStates, rpc.Plain(node.States))
+	return peer.Exchange(ctx, handlers, addr, name, in, out)
+}
 
-	request, _ := json.Marshal(in)
-	reply, _ := handle(ctx, "", request)
-	return json.Unmarshal(reply, out)
+// handlerMap delivers calls straight to their handlers.
+type handlerMap map[string]peer.Handler
+
+func (m handlerMap) Register(spec peer.Spec, fn peer.Handler) { m[spec.Name] = fn }
+
+func (m handlerMap) Send(ctx context.Context, _, name string, body []byte) ([]byte, error) {
+	return m[name](ctx, "", body)
 }
 
 // publish serves a state on all running nodes.

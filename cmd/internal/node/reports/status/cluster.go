@@ -20,7 +20,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/views/alarm"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
-	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // statusTimeout is how long a member whose reports still arrive may take to give its status. It allows for a few lost
@@ -127,7 +126,7 @@ func (svc *Service) ask(ctx context.Context, s *policy.State, expiring bool) sur
 		peers = peers.CallingAll()
 	}
 
-	replies := rpc.Broadcast(ctx, peers, find.Members(s), statusTimeout, peer.CallStatus, req, own)
+	replies := rpc.Broadcast(ctx, peers, find.Members(s), statusTimeout, rpc.CallStatus, req, own)
 	svc.addDistantViews(ctx, replies)
 	return survey{ages: ages, replies: replies, secondaries: secondaries}
 }

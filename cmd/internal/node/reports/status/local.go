@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/membership"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
@@ -16,8 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// callLocal is the call on the cluster port behind [Local].
-const callLocal = "local-status"
+// callLocal is the call on the cluster port behind [Local]. The request is the caller's basicSettings.
+var callLocal = peer.Call[string, policy.ClusterStatus]{Name: "local-status", Malformed: peer.Ignore}
 
 // Local returns the cluster's status from the node that runs on this machine, or the reason that it is not ready. It
 // authenticates with the node's own certificate, because the node may have no Unix socket.
@@ -40,21 +39,19 @@ func Local(ctx context.Context, cfg nodeconfig.Config) (status policy.ClusterSta
 	}
 	defer stop()
 
-	err = rpc.CallJSON(ctx, port, cfg.Cluster.Listen, callLocal, basicSettings(cfg), &status)
-	return status, err
+	return peer.Ask(ctx, port, cfg.Cluster.Listen, callLocal, basicSettings(cfg))
 }
 
 // handleLocal serves [Local].
-func (svc *Service) handleLocal(ctx context.Context, _ string, body []byte) ([]byte, error) {
-	var settings string
-	if json.Unmarshal(body, &settings) != nil || settings != basicSettings(svc.Config) {
-		return nil, apierr.Errorf(apierr.Conflict, "the node still runs with its earlier settings")
+func (svc *Service) handleLocal(ctx context.Context, _, settings string) (policy.ClusterStatus, error) {
+	if settings != basicSettings(svc.Config) {
+		return policy.ClusterStatus{}, apierr.Errorf(apierr.Conflict, "the node still runs with its earlier settings")
 	}
 
 	if err := svc.Ready(); err != nil {
-		return nil, apierr.Errorf(apierr.Unavailable, "%v", err)
+		return policy.ClusterStatus{}, apierr.Errorf(apierr.Unavailable, "%v", err)
 	}
-	return json.Marshal(svc.BriefCluster(ctx))
+	return svc.BriefCluster(ctx), nil
 }
 
 // basicSettings returns the settings that init and join can change, in a form that can be compared.

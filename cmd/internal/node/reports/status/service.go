@@ -78,16 +78,16 @@ type Service struct {
 }
 
 // callSite asks a voter only for its view of the other regions. The leader forwards it.
-const callSite = "site"
+var callSite = peer.Call[struct{}, *rpc.SiteView]{Name: "site", Forwardable: true}
 
 // RegisterHandlers registers the calls by which other nodes, and [Local], ask for the status.
 func (svc *Service) RegisterHandlers(port *peer.Port) {
-	port.Handle(callSite, rpc.JSONHandler(func(string, struct{}) *rpc.SiteView { return svc.Split.View() }))
-	port.Handle(peer.CallStatus, rpc.JSONHandler(func(from string, req rpc.StatusRequest) rpc.StatusReply {
+	peer.Handle(port, callSite, rpc.Plain(func(string, struct{}) *rpc.SiteView { return svc.Split.View() }))
+	peer.Handle(port, rpc.CallStatus, rpc.Plain(func(from string, req rpc.StatusRequest) rpc.StatusReply {
 		if req.Withholding {
 			svc.DNSReach.Excuse(from)
 		}
 		return svc.reply(req)
 	}))
-	port.Handle(callLocal, svc.handleLocal)
+	peer.Handle(port, callLocal, svc.handleLocal)
 }

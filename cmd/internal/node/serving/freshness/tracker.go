@@ -9,11 +9,13 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
+// Call is the call in which a leader and a follower exchange their Progress.
+var Call = peer.Call[Progress, Progress]{Name: "committed"}
+
 const (
-	// Call is the call in which a leader and a follower exchange their Progress.
-	Call = "committed"
 	// Interval is how often Poll should be called.
 	Interval = time.Second
 
@@ -86,9 +88,8 @@ func (t *Tracker) Poll(ctx context.Context) {
 	}
 
 	t.poller.Poll(ctx, peers, tolerance, func(ctx context.Context, m policy.Member) {
-		var reply Progress
 		asked := time.Now()
-		if t.Peers.Call(ctx, m.Cluster, Call, own, &reply) == nil {
+		if reply, err := t.Peers.Ask(ctx, m.Cluster, Call, own); err == nil {
 			t.record(reply, asked)
 		}
 	})

@@ -62,7 +62,7 @@ func TestTracker(t *testing.T) {
 			s := healthy
 			tracker := NewTracker(Deps{
 				Grace: time.Second, Log: slog.New(slog.DiscardHandler),
-				Peers:      &rpc.Client{Self: func() string { return "m1" }, Call: s.call},
+				Peers:      &rpc.Client{Self: func() string { return "m1" }, Exchange: s.call},
 				Others:     func() []policy.Member { return []policy.Member{{ID: "m2"}} },
 				Leader:     func() string { return s.leader },
 				Leaderless: func() time.Duration { return 0 },

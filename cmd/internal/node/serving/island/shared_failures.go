@@ -8,10 +8,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // Call is the call in which two nodes exchange a Message.
-const Call = "island"
+var Call = peer.Call[Message, Message]{Name: "island"}
 
 // A Message tells another node of the failures and promotions that the sender found in island mode, and answers those
 // of that node.

@@ -157,8 +157,7 @@ func (w *Watcher) Consult(ctx context.Context) {
 
 // call exchanges messages with one node. It ignores errors, because the next poll tries again.
 func (w *Watcher) call(ctx context.Context, m policy.Member) {
-	var reply Message
-	if w.Peers.Call(ctx, m.Cluster, Call, w.messageFor(m.ID), &reply) == nil {
+	if reply, err := w.Peers.Ask(ctx, m.Cluster, Call, w.messageFor(m.ID)); err == nil {
 		w.receive(m.ID, reply)
 	}
 }

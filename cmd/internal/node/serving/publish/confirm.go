@@ -2,7 +2,6 @@ package publish
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // Confirmer waits until nodes have published a change and written it to their journals.
@@ -38,7 +37,7 @@ func (c *Confirmer) ConfirmWrite(ctx context.Context, index uint64) []policy.Pub
 
 func (c *Confirmer) confirm(ctx context.Context, peers *rpc.Client, index uint64) []policy.Publication {
 	local := func(ctx context.Context) (policy.Publication, error) { return c.ConfirmLocal(ctx, index), nil }
-	replies := rpc.Broadcast(ctx, peers, find.Nodes(c.State(), ""), rpc.ConfirmTimeout, "settle", rpc.ConfirmRequest{Index: index}, local)
+	replies := rpc.Broadcast(ctx, peers, find.Nodes(c.State(), ""), rpc.ConfirmTimeout, CallConfirm, rpc.ConfirmRequest{Index: index}, local)
 	replies = slices.DeleteFunc(replies, func(r rpc.Reply[policy.Publication]) bool { return r.Witness })
 
 	list := make([]policy.Publication, len(replies))
@@ -89,13 +88,12 @@ func withCause(text string, err error) string {
 	return fmt.Sprintf("%s: %v", text, err)
 }
 
-// HandleConfirm serves another node's request to confirm a change.
-func (c *Confirmer) HandleConfirm(ctx context.Context, _ string, body []byte) ([]byte, error) {
-	var req rpc.ConfirmRequest
-	if err := json.Unmarshal(body, &req); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-	}
+// CallConfirm asks a node to confirm a change.
+var CallConfirm = peer.Call[rpc.ConfirmRequest, policy.Publication]{Name: "settle"}
+
+// HandleConfirm serves [CallConfirm].
+func (c *Confirmer) HandleConfirm(ctx context.Context, _ string, req rpc.ConfirmRequest) (policy.Publication, error) {
 	ctx, cancel := context.WithTimeout(ctx, rpc.ConfirmTimeout-100*time.Millisecond)
 	defer cancel()
-	return json.Marshal(c.ConfirmLocal(ctx, req.Index))
+	return c.ConfirmLocal(ctx, req.Index), nil
 }

@@ -173,8 +173,8 @@ func (g *Guard) isOverdue(intake raftstore.Intake, majorityAhead bool) bool {
 
 // askStatus records another node's status. It also tells that node, which may be unable to ask, why this one is silent.
 func (g *Guard) askStatus(ctx context.Context, m policy.Member) {
-	var reply rpc.StatusReply
-	if g.Peers.Call(ctx, m.Cluster, "status", rpc.StatusRequest{Withholding: g.Withholding()}, &reply) != nil {
+	reply, err := g.Peers.Ask(ctx, m.Cluster, rpc.CallStatus, rpc.StatusRequest{Withholding: g.Withholding()})
+	if err != nil {
 		return
 	}
 

@@ -44,7 +44,7 @@ func newSituation(t *testing.T) *situation {
 	s.Guard = &Guard{
 		Grace: graceSteps * interval, Log: nodetest.DiscardLog(),
 		State:    func() *policy.State { return s.state },
-		Peers:    &rpc.Client{Self: func() string { return "ns1" }, Call: s.call},
+		Peers:    &rpc.Client{Self: func() string { return "ns1" }, Exchange: s.call},
 		Behind:   func() bool { return !s.upToDate },
 		Led:      func() bool { return s.upToDate },
 		Intake:   func() raftstore.Intake { return s.received },

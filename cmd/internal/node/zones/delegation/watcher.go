@@ -2,7 +2,6 @@ package delegation
 
 import (
 	"context"
-	"encoding/json"
 	"log/slog"
 	"maps"
 	"slices"
@@ -15,14 +14,14 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// Call is the name of the call on the cluster port that [Watcher.HandleLookup] serves.
-const Call = "entry-points"
+// Call asks a node to look up entry points. [Watcher.HandleLookup] serves it.
+var Call = peer.Call[lookupRequest, results]{Name: "entry-points"}
 
 const (
 	recheckTimeout = 3 * time.Second // for the lookups that a drill or a drain waits for
@@ -174,12 +173,8 @@ func (w *Watcher) commit(ctx context.Context, b change.RecordEntryPoints) bool {
 }
 
 // HandleLookup looks up entry points for another node.
-func (w *Watcher) HandleLookup(ctx context.Context, _ string, body []byte) ([]byte, error) {
-	var req lookupRequest
-	if err := json.Unmarshal(body, &req); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-	}
-	return json.Marshal(w.lookUp(ctx, req))
+func (w *Watcher) HandleLookup(ctx context.Context, _ string, req lookupRequest) (results, error) {
+	return w.lookUp(ctx, req), nil
 }
 
 // lookUp returns where this node finds some entry points to lead. A node that serves DNS only on loopback, as in the demo,

@@ -35,7 +35,7 @@ func newFakeCluster(t *testing.T, nodes int) *fakeCluster {
 	c.Peers = &rpc.Client{
 		Self:    func() string { return "" },
 		Silence: func(string) time.Duration { return 0 },
-		Call: func(_ context.Context, addr, _ string, in, out any) error {
+		Exchange: func(_ context.Context, addr, _ string, in, out any) error {
 			node := addr[len("192.0.2.")] - '1'
 			if p := found[c.views.Load().(string)[node]]; p != nil && slices.Contains(in.(lookupRequest).Keys, hostKey) {
 				*out.(*results) = results{hostKey: *p}

@@ -40,9 +40,9 @@ func startPeer(t *testing.T) (*Checker, policy.Member, *atomic.Bool) {
 	return &Checker{
 		State: func() *policy.State { return s }, Dir: datadir.New(t.TempDir()), Resolvers: []string{addr}, Log: nodetest.DiscardLog(),
 		Peers: &rpc.Client{
-			Self:    func() string { return "m1" },
-			Silence: func(string) time.Duration { return 0 },
-			Call:    func(context.Context, string, string, any, any) error { return errors.New("unreachable") },
+			Self:     func() string { return "m1" },
+			Silence:  func(string) time.Duration { return 0 },
+			Exchange: func(context.Context, string, string, any, any) error { return errors.New("unreachable") },
 		},
 	}, peer, serves
 }

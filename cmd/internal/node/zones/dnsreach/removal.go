@@ -2,7 +2,6 @@ package dnsreach
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"net"
@@ -20,10 +19,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // CallAnswers asks a node whether a member's DNS address answers it. [Checker.HandleAnswers] serves it.
-const CallAnswers = "dns-answers"
+var CallAnswers = peer.Call[string, bool]{Name: "dns-answers"}
 
 const (
 	lookupTimeout = 2 * time.Second // for all names together
@@ -60,15 +60,10 @@ func (c *Checker) CheckStopped(ctx context.Context, m policy.Member, joining ...
 }
 
 // HandleAnswers serves [CallAnswers].
-func (c *Checker) HandleAnswers(ctx context.Context, _ string, body []byte) ([]byte, error) {
-	var id string
-	if err := json.Unmarshal(body, &id); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-	}
-
+func (c *Checker) HandleAnswers(ctx context.Context, _, id string) (bool, error) {
 	s := c.State()
 	m, ok := s.Members.Get(id)
-	return json.Marshal(ok && query(ctx, s, m) == nil)
+	return ok && query(ctx, s, m) == nil, nil
 }
 
 // resolve returns a host and port as given, and with each of the host's IP addresses.

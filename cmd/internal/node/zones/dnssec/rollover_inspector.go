@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/policy/zones/rollover"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 const (
@@ -141,6 +142,9 @@ func (i *signingInspector) nodesBehind(ctx context.Context, index uint64) []stri
 	return slices.Clone(i.behind)
 }
 
+// CallCanSign asks a node whether it can sign with the keys that it has published. The request is nil.
+var CallCanSign = peer.Call[*struct{}, bool]{Name: "can-sign", Malformed: peer.Ignore}
+
 // nodesUnable lists the nodes that have published a state but cannot sign with its keys.
 func (i *signingInspector) nodesUnable(ctx context.Context, s *policy.State) (list []string) {
 	i.mu.Lock()
@@ -151,7 +155,7 @@ func (i *signingInspector) nodesUnable(ctx context.Context, s *policy.State) (li
 	}
 
 	local := func(context.Context) (bool, error) { return i.DNS.CheckSigning() == nil, nil }
-	for _, r := range rpc.Broadcast(ctx, i.Peers, find.Nameservers(s, ""), rpc.ConfirmTimeout, "can-sign", nil, local) {
+	for _, r := range rpc.Broadcast(ctx, i.Peers, find.Nameservers(s, ""), rpc.ConfirmTimeout, CallCanSign, nil, local) {
 		if !r.Value && !s.IsStoppedEdge(r.ID) {
 			list = append(list, "node "+r.Node)
 		}

@@ -50,7 +50,7 @@ func (svc *Service) RunClock(ctx context.Context) error {
 // clocksAhead returns how far each reachable node's wall clock is ahead of time.Now, starting with this node's.
 func (svc *Service) clocksAhead(ctx context.Context) []time.Duration {
 	ahead := []time.Duration{time.Until(svc.Wall())}
-	for _, r := range rpc.Broadcast[rpc.StatusReply](ctx, svc.Peers, svc.Others(), time.Second, "status", struct{}{}, nil) {
+	for _, r := range rpc.Broadcast(ctx, svc.Peers, svc.Others(), time.Second, rpc.CallStatus, rpc.StatusRequest{}, nil) {
 		if !r.Value.At.IsZero() {
 			ahead = append(ahead, time.Duration(rpc.ClockDifference(r.SentAt, r.ReceivedAt.Sub(r.SentAt), r.Value.At).Difference))
 		}

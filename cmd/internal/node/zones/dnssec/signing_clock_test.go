@@ -53,9 +53,9 @@ func TestSigningTimeOfLoneNode(t *testing.T) {
 				State: func() *policy.State { return s }, DNS: server, Wall: time.Now, SavedAhead: saved,
 				Others: func() []policy.Member { return []policy.Member{{ID: "m2"}} },
 				Peers: &rpc.Client{
-					Self:    func() string { return "m1" },
-					Silence: func(string) time.Duration { return 0 },
-					Call:    func(context.Context, string, string, any, any) error { return errors.New("unreachable") },
+					Self:     func() string { return "m1" },
+					Silence:  func(string) time.Duration { return 0 },
+					Exchange: func(context.Context, string, string, any, any) error { return errors.New("unreachable") },
 				},
 			}
 

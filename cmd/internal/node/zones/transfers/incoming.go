@@ -2,7 +2,6 @@ package transfers
 
 import (
 	"context"
-	"encoding/json"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -20,17 +19,18 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
-	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/probes"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
+// callZoneNotify passes NOTIFY messages to the leader.
+var callZoneNotify = peer.Call[[]zoneNotice, peer.None]{Name: "zone.notify"}
+
 const (
-	callZoneNotify = "zone.notify"
-	relayInterval  = 100 * time.Millisecond
-	relayBatch     = 500 // notices in one call
+	relayInterval = 100 * time.Millisecond
+	relayBatch    = 500 // notices in one call
 )
 
 // Incoming keeps secondary zones up to date. It accepts NOTIFY on every node, refreshes the zones on the leader, and
@@ -70,16 +70,12 @@ type zoneNotice struct {
 // Register registers the metrics and the call that relays NOTIFY. It must be called before any other method.
 func (in *Incoming) Register(port *peer.Port, registry prometheus.Registerer) {
 	in.metrics = newFetchMetrics(in.State, registry)
-	port.Handle(callZoneNotify, func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var list []zoneNotice
-		if err := json.Unmarshal(body, &list); err != nil {
-			return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-		}
+	peer.Handle(port, callZoneNotify, rpc.Plain(func(_ string, list []zoneNotice) peer.None {
 		for _, notice := range list {
 			in.inbox.Add(secondary.Notices{notice.Zone: notice.From})
 		}
-		return nil, nil
-	})
+		return peer.None{}
+	}))
 }
 
 // RunRefresh refreshes secondary zones until ctx is done. Only the leader runs it.
@@ -145,7 +141,7 @@ func (in *Incoming) RunRelay(ctx context.Context) error {
 
 		for batch := range slices.Chunk(list, relayBatch) {
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-			err := in.Peers.Call(ctx, in.AddressOf(id, leader.Cluster), callZoneNotify, batch, nil)
+			_, err := in.Peers.Ask(ctx, in.AddressOf(id, leader.Cluster), callZoneNotify, batch)
 			cancel()
 			if err != nil {
 				in.inbox.Add(notices)

@@ -2,7 +2,6 @@ package transfers
 
 import (
 	"context"
-	"encoding/json"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -45,6 +44,9 @@ type Outgoing struct {
 	OutgoingDeps
 }
 
+// callTransfers asks a node for its reports on the secondaries of some zones.
+var callTransfers = peer.Call[[]dnszone.Name, []xfrout.Report]{Name: "transfers", Malformed: peer.KeepError}
+
 // NewOutgoing returns an Outgoing, and registers its metrics and its calls on the cluster port.
 func NewOutgoing(cfg OutgoingDeps, port *peer.Port, registry prometheus.Registerer) *Outgoing {
 	o := &Outgoing{OutgoingDeps: cfg}
@@ -61,13 +63,7 @@ func NewOutgoing(cfg OutgoingDeps, port *peer.Port, registry prometheus.Register
 	})
 	registry.MustRegister(o.Server)
 
-	port.Handle("transfers", func(_ context.Context, _ string, body []byte) ([]byte, error) {
-		var zones []dnszone.Name
-		if err := json.Unmarshal(body, &zones); err != nil {
-			return nil, err
-		}
-		return json.Marshal(o.Server.Reports(zones))
-	})
+	peer.Handle(port, callTransfers, rpc.Plain(func(_ string, zones []dnszone.Name) []xfrout.Report { return o.Server.Reports(zones) }))
 	return o
 }
 
@@ -86,7 +82,7 @@ func (o *Outgoing) servedState(ctx context.Context) *policy.State {
 // Transfers returns the transfer status of some zones' secondaries, merged from all nodes.
 func (o *Outgoing) Transfers(ctx context.Context, s *policy.State, zones []dnszone.Name) []policy.TransferStatus {
 	local := func(context.Context) ([]xfrout.Report, error) { return o.Server.Reports(zones), nil }
-	replies := rpc.Broadcast(ctx, o.Peers.WaitingForEdges(rpc.WriteWait), find.Nameservers(s, ""), 2*time.Second, "transfers", zones, local)
+	replies := rpc.Broadcast(ctx, o.Peers.WaitingForEdges(rpc.WriteWait), find.Nameservers(s, ""), 2*time.Second, callTransfers, zones, local)
 	list := make([]policy.TransferStatus, len(zones))
 	for i, zone := range zones {
 		var reports []xfrout.Report
