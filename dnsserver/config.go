@@ -224,7 +224,7 @@ func validateRange[T int | units.Duration](problems *apierr.Problems, at string,
 
 // parseListen parses an element of Config.Listen. It returns one address, or both wildcard addresses for ":PORT".
 func parseListen(text string) ([]netip.AddrPort, error) {
-	host, port, ok := cutLast(text, ":")
+	host, port, ok := strings.CutLast(text, ":")
 	number, err := strconv.ParseUint(port, 10, 16)
 	if !ok || err != nil {
 		return nil, fmt.Errorf("%q is not an address to listen on; write ADDRESS:PORT, [IPV6]:PORT or :PORT", text)
@@ -242,13 +242,4 @@ func parseListen(text string) ([]netip.AddrPort, error) {
 		return nil, fmt.Errorf("%q is not an address to listen on (a DNS server cannot look up host names); write ADDRESS:PORT, [IPV6]:PORT or :PORT", text)
 	}
 	return []netip.AddrPort{netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())}, nil
-}
-
-// cutLast is like strings.Cut, but cuts at the last occurrence of sep.
-func cutLast(s, sep string) (before, after string, found bool) {
-	i := strings.LastIndex(s, sep)
-	if i < 0 {
-		return s, "", false
-	}
-	return s[:i], s[i+len(sep):], true
 }

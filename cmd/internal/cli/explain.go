@@ -150,9 +150,9 @@ func completeExplain(g *cmdutil.GlobalFlags) cobra.CompletionFunc {
 		}
 
 		path, children := "", rootFields(all)
-		if i := strings.LastIndexByte(prefix, '.'); i >= 0 {
-			path = prefix[:i+1]
-			at, _, ok, _ := lookupField(prefix[:i])
+		if parent, _, found := strings.CutLast(prefix, "."); found {
+			path = parent + "."
+			at, _, ok, _ := lookupField(parent)
 			if !ok {
 				return names, cobra.ShellCompDirectiveNoFileComp
 			}

@@ -100,8 +100,8 @@ func (m *mirror) changedSince(ctx context.Context, revision uint64) (changed map
 
 		for _, c := range diff.Changes {
 			zone, ok := strings.CutPrefix(c.Object, "zone/")
-			if i := strings.LastIndexByte(c.Field, ' '); ok && i > 0 {
-				changed[zone] = append(changed[zone], rrsetKey{c.Field[:i], c.Field[i+1:]})
+			if name, typ, found := strings.CutLast(c.Field, " "); ok && found && name != "" {
+				changed[zone] = append(changed[zone], rrsetKey{name, typ})
 			}
 		}
 	}

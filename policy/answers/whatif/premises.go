@@ -82,13 +82,13 @@ func parseClause(text string) (c clause, ok bool) {
 
 // cutPercent splits TARGET=PERCENT at the last equals sign, because the target of a label has one too.
 func cutPercent(text string) (target string, percent int, ok bool) {
-	at := strings.LastIndexByte(text, '=')
-	if at <= 0 {
+	target, number, found := strings.CutLast(text, "=")
+	if !found || target == "" {
 		return "", 0, false
 	}
 
-	percent, err := strconv.Atoi(strings.TrimSuffix(text[at+1:], "%"))
-	return text[:at], percent, err == nil && percent >= 0 && percent <= 100
+	percent, err := strconv.Atoi(strings.TrimSuffix(number, "%"))
+	return target, percent, err == nil && percent >= 0 && percent <= 100
 }
 
 // control returns the control for assumption i of n. It is newer than all real ones and all earlier assumptions, so it wins.

@@ -121,9 +121,8 @@ func (s *Sentinels) HostPorts() iter.Seq2[string, int] {
 func parseSentinelAddress(address string) (host string, port int, err error) {
 	host, port = strings.Trim(address, "[]"), 26379
 	if _, err := netip.ParseAddr(host); err != nil && strings.Contains(address, ":") {
-		at := strings.LastIndexByte(address, ':')
-		text := address[at+1:]
-		host = strings.Trim(address[:at], "[]")
+		bracketed, text, _ := strings.CutLast(address, ":")
+		host = strings.Trim(bracketed, "[]")
 		if strings.Contains(host, ":") != strings.HasPrefix(address, "[") {
 			return "", 0, apierr.Errorf(apierr.Invalid, "%q is not an address; write HOST or HOST:PORT", address)
 		}

@@ -16,14 +16,14 @@ import (
 
 // parseAssignment parses NAME=NUMBER. form describes the syntax in errors.
 func parseAssignment(arg, form string) (name string, value float64, err error) {
-	i := strings.LastIndexByte(arg, '=')
-	if i < 1 {
+	name, number, found := strings.CutLast(arg, "=")
+	if !found || name == "" {
 		return "", 0, fmt.Errorf("expected %s", form)
 	}
-	if value, err = strconv.ParseFloat(arg[i+1:], 64); err != nil {
-		return "", 0, fmt.Errorf("%q is not a number", arg[i+1:])
+	if value, err = strconv.ParseFloat(number, 64); err != nil {
+		return "", 0, fmt.Errorf("%q is not a number", number)
 	}
-	return arg[:i], value, nil
+	return name, value, nil
 }
 
 // parseMaxAge validates --max-age and returns it in the API's format. It returns "" if the flag is empty.

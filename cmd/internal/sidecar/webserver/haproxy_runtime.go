@@ -60,13 +60,13 @@ func parseRuntime(dir, address, prefix string) runtime {
 		rest = address
 	}
 
-	switch i := strings.LastIndexByte(rest, ':'); {
+	switch host, port, hasPort := strings.CutLast(rest, ":"); {
 	case family == "abns":
 		return runtime{"unix", "@" + rest, prefix}
-	case family == "unix" || strings.HasPrefix(rest, "/") || i < 0:
+	case family == "unix" || strings.HasPrefix(rest, "/") || !hasPort:
 		return runtime{"unix", resolve(dir, rest), prefix}
 	default:
-		return runtime{"tcp", net.JoinHostPort(strings.Trim(rest[:i], "[]*"), rest[i+1:]), prefix}
+		return runtime{"tcp", net.JoinHostPort(strings.Trim(host, "[]*"), port), prefix}
 	}
 }
 
