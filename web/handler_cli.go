@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
-	"github.com/meridian-gtm/meridian/web/internal/logincodes"
+	"github.com/meridian-gtm/meridian/web/internal/login"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
@@ -65,16 +65,16 @@ func (s *server) BeginCLILogin(c *gin.Context) {
 	}
 
 	secret := cliSecretPrefix + rand.Text() + rand.Text()
-	request := logincodes.Request{Session: cliSessionID(secret), Address: shownAddress(c.Request), Node: s.cfg.Local.Node()}
+	request := login.Request{Session: cliSessionID(secret), Address: shownAddress(c.Request), Node: s.cfg.Local.Node()}
 	code := s.logins.codes.Add(request, s.cfg.Now())
 
-	login := api.CLILogin{Code: code, Secret: secret, ExpiresInSeconds: int(logincodes.Life / time.Second)}
+	begun := api.CLILogin{Code: code, Secret: secret, ExpiresInSeconds: int(login.CodeLife / time.Second)}
 	if cfg := state.Cluster.OIDC; cfg != nil { // single sign-on works only on the site to which the provider returns
 		if u, err := url.Parse(cfg.RedirectURL); err == nil {
-			login.Url = u.Scheme + "://" + u.Host + "/cli"
+			begun.Url = u.Scheme + "://" + u.Host + "/cli"
 		}
 	}
-	s.writeJSON(c, http.StatusCreated, login)
+	s.writeJSON(c, http.StatusCreated, begun)
 }
 
 // shownAddress returns the client's address for a person to judge, or "" if a proxy on this machine hides it.
@@ -99,14 +99,14 @@ func (s *server) refuseCode(c *gin.Context, refusal *apierr.Error) {
 
 // readCode returns the code in the request's body, and the login that waits for it. If there is none, or the caller may
 // not approve it, it responds with the error and returns nil.
-func (s *server) readCode(c *gin.Context) (string, *logincodes.Request) {
+func (s *server) readCode(c *gin.Context) (string, *login.Request) {
 	var in api.CLICode
 	if _, err := readJSON(c, maxSmallBody, &in); err != nil {
 		s.writeError(c, err)
 		return "", nil
 	}
 
-	code, ok := logincodes.Parse(in.Code)
+	code, ok := login.ParseCode(in.Code)
 	if !ok {
 		s.writeError(c, apierr.Errorf(apierr.Invalid, "a code has eight consonants, as in BCDF-GHJK; type the one that meridian login shows"))
 		return "", nil

@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/web/api"
-	"github.com/meridian-gtm/meridian/web/internal/logincodes"
+	"github.com/meridian-gtm/meridian/web/internal/login"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -50,11 +50,11 @@ func newCLILab(t *testing.T) *cliLab {
 
 // begin returns the body that approves a new login, and the login's secret.
 func (l *cliLab) begin() (code, secret string) {
-	var login api.CLILogin
-	if err := json.Unmarshal(l.cli.expect(201, "POST", "/auth/cli", "").Body.Bytes(), &login); err != nil {
+	var begun api.CLILogin
+	if err := json.Unmarshal(l.cli.expect(201, "POST", "/auth/cli", "").Body.Bytes(), &begun); err != nil {
 		l.cli.t.Fatal(err)
 	}
-	return `{"code":"` + login.Code + `"}`, login.Secret
+	return `{"code":"` + begun.Code + `"}`, begun.Secret
 }
 
 func TestCLILogin(t *testing.T) {
@@ -125,7 +125,7 @@ func TestCLICodeNeedsAPersonsBrowser(t *testing.T) {
 func TestCLICodeLimits(t *testing.T) {
 	l := newCLILab(t)
 	expired, _ := l.begin()
-	l.now = l.now.Add(logincodes.Life)
+	l.now = l.now.Add(login.CodeLife)
 	for range guessesBurst {
 		l.anna.expect(403, "POST", "/auth/cli/approve", expired)
 	}

@@ -12,9 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/limits"
-	"github.com/meridian-gtm/meridian/web/internal/logincodes"
+	"github.com/meridian-gtm/meridian/web/internal/login"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
-	"github.com/meridian-gtm/meridian/web/internal/passwords"
 )
 
 // Rate limits for failed logins, counted on each node. The limit per account and address stops guessing from one place,
@@ -29,7 +28,7 @@ const (
 
 // loginState holds the password hasher, rate limits, metrics and OIDC caches that the login routes share.
 type loginState struct {
-	hasher   *passwords.Hasher
+	hasher   *login.Hasher
 	guesses  *limits.Rate // by account and client address
 	account  *limits.Rate // by account
 	attempts *prometheus.CounterVec
@@ -37,14 +36,14 @@ type loginState struct {
 	oidc     oidcCache
 
 	requests    *limits.Rate // writes without credentials, by client address
-	codes       logincodes.Table
+	codes       login.CodeTable
 	newCodes    *limits.Rate // by client address
 	codeGuesses *limits.Rate // by actor
 }
 
 func newLoginState(registry *prometheus.Registry, now func() time.Time) *loginState {
 	l := &loginState{
-		hasher:  passwords.NewHasher(),
+		hasher:  login.NewHasher(),
 		guesses: limits.NewRate(guessesPerSecond, guessesBurst, now),
 		account: limits.NewRate(accountPerSecond, accountBurst, now),
 		replay:  &replayGuard{},
@@ -52,7 +51,7 @@ func newLoginState(registry *prometheus.Registry, now func() time.Time) *loginSt
 			Name: "meridian_api_logins_total", Help: "Attempts to log in. The method is `password`, `token`, `oidc` or `cli`, and the outcome is `ok`, `refused`, `limited` or `failed`.",
 		}, []string{"method", "outcome"}),
 		requests:    limits.NewRate(writesPerSecond, writesBurst, now),
-		newCodes:    limits.NewRate(logincodes.PerSecond, logincodes.Burst, now),
+		newCodes:    limits.NewRate(login.CodesPerSecond, login.CodesBurst, now),
 		codeGuesses: limits.NewRate(guessesPerSecond, guessesBurst, now),
 	}
 
@@ -209,7 +208,7 @@ func (s *server) SetOwnPassword(c *gin.Context) {
 		err = apierr.Errorf(apierr.Conflict, "%s has no password to change", who.name)
 	}
 	if err == nil {
-		err = passwords.Validate("/new", in.New)
+		err = login.ValidatePassword("/new", in.New)
 	}
 	if err != nil {
 		s.writeError(c, err)

@@ -28,7 +28,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
-	"github.com/meridian-gtm/meridian/web/internal/oidcclaims"
+	"github.com/meridian-gtm/meridian/web/internal/login"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
@@ -379,7 +379,7 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 		return session, apierr.Errorf(unauthenticated, "the provider's ID token belongs to another log-in (its nonce does not match); log in again")
 	}
 
-	claims := oidcclaims.Claims{}
+	claims := login.Claims{}
 	if err := id.Claims(&claims); err != nil {
 		return session, apierr.Errorf(unauthenticated, "the provider's ID token cannot be read")
 	}
@@ -422,12 +422,12 @@ func grantsAllOf(a, b policy.OIDCRole) bool {
 //
 // A failure does not block a user who needs no more claims. The result describes it, for the error shown to a user who
 // does.
-func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider, token *oauth2.Token, subject string, claims oidcclaims.Claims, wanted ...string) (missing string) {
+func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider, token *oauth2.Token, subject string, claims login.Claims, wanted ...string) (missing string) {
 	if provider.UserInfoEndpoint() == "" || !slices.ContainsFunc(wanted, func(name string) bool { return claims.Find(name) == nil }) {
 		return ""
 	}
 
-	more := oidcclaims.Claims{}
+	more := login.Claims{}
 	info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(token))
 	if err == nil {
 		err = info.Claims(&more)
@@ -436,7 +436,7 @@ func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider,
 	switch {
 	case err != nil:
 		s.cfg.Log.Warn("OIDC UserInfo request failed", "error", err)
-		return oidcclaims.UserInfoFailed
+		return login.UserInfoFailed
 	case info.Subject != subject: // section 5.3.2: the response must not be used
 		return "; the provider's UserInfo endpoint returned a different user (sub)"
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
-	"github.com/meridian-gtm/meridian/web/internal/passwords"
+	"github.com/meridian-gtm/meridian/web/internal/login"
 )
 
 // ListUsers responds with all users, without their password hashes.
@@ -67,7 +67,7 @@ func (s *server) readUser(c *gin.Context, name, key string) (in userWrite, ch ch
 	}
 
 	if in.Password != nil {
-		if err = passwords.Validate("/password", *in.Password); err != nil {
+		if err = login.ValidatePassword("/password", *in.Password); err != nil {
 			return
 		}
 	}
@@ -85,7 +85,7 @@ func (s *server) readUser(c *gin.Context, name, key string) (in userWrite, ch ch
 func (s *server) CreateUser(c *gin.Context, params api.CreateUserParams) {
 	in, ch, scopes, sealed, err := s.readUser(c, "", params.IdempotencyKey)
 	if err == nil && in.Password == nil {
-		err = passwords.Validate("/password", "")
+		err = login.ValidatePassword("/password", "")
 	}
 	if err != nil {
 		s.writeError(c, err)

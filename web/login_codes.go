@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/web/internal/logincodes"
+	"github.com/meridian-gtm/meridian/web/internal/login"
 )
 
 // A codeCall asks another node for the request that a login code stands for, or tells it that the code is used.
@@ -25,7 +25,7 @@ func (h *Handler) ServeLoginCodes(_ context.Context, _ string, body []byte) ([]b
 }
 
 // answerCodeCall returns this node's request with the call's code, or nil.
-func (s *server) answerCodeCall(call codeCall) *logincodes.Request {
+func (s *server) answerCodeCall(call codeCall) *login.Request {
 	r := s.logins.codes.Find(call.Code, s.cfg.Now())
 	if call.Used {
 		s.logins.codes.Remove(call.Code)
@@ -35,7 +35,7 @@ func (s *server) answerCodeCall(call codeCall) *logincodes.Request {
 
 // callCodeHolder makes a call to whichever node issued its code, and returns the code's request. The browser and the
 // command line need not reach the same node.
-func (s *server) callCodeHolder(ctx context.Context, call codeCall) (*logincodes.Request, *apierr.Error) {
+func (s *server) callCodeHolder(ctx context.Context, call codeCall) (*login.Request, *apierr.Error) {
 	if r := s.answerCodeCall(call); r != nil {
 		return r, nil
 	}
@@ -47,7 +47,7 @@ func (s *server) callCodeHolder(ctx context.Context, call codeCall) (*logincodes
 	}
 
 	for _, reply := range replies {
-		var r *logincodes.Request
+		var r *login.Request
 		if json.Unmarshal(reply, &r) == nil && r != nil {
 			return r, nil
 		}

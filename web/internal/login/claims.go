@@ -1,5 +1,4 @@
-// Package oidcclaims reads what an OIDC provider says about a user, and advises when that is too little to log in.
-package oidcclaims
+package login
 
 import (
 	"fmt"
@@ -16,7 +15,7 @@ const UserInfoFailed = "; the request to the provider's UserInfo endpoint for mo
 // maxQuotedNames limits the groups or claims that a refusal lists.
 const maxQuotedNames = 20
 
-// Claims holds what a provider says about a user.
+// Claims holds what an OIDC provider says about a user. Its methods advise when that is too little to log in.
 type Claims map[string]any
 
 // Find returns a claim, or nil. Unless a claim has the whole name, dots lead into nested claims.

@@ -1,4 +1,4 @@
-package passwords
+package login
 
 import (
 	"strings"
@@ -60,7 +60,7 @@ func TestPasswordLengthIgnoresSpaces(t *testing.T) {
 		"      short      ":         "(5 characters",
 		"correct horse battery":     "",
 	} {
-		err := Validate("/password", password)
+		err := ValidatePassword("/password", password)
 		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("validating %q returns %v, want an error with %q, or none if that is empty", password, err, want)
 		}

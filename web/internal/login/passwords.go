@@ -1,5 +1,4 @@
-// Package passwords checks the length of users' passwords, and hashes and verifies them with argon2id.
-package passwords
+package login
 
 import (
 	"context"
@@ -28,7 +27,7 @@ const (
 	hashWait            = 2 * time.Second
 )
 
-// Hasher hashes and verifies passwords, at most maxConcurrentHashes at a time.
+// Hasher hashes and verifies passwords with argon2id, at most maxConcurrentHashes at a time.
 type Hasher struct {
 	slots     chan struct{}
 	dummyHash string // compared for an unknown user, so that the check takes equally long
@@ -42,8 +41,8 @@ func NewHasher() *Hasher {
 	}
 }
 
-// Validate checks the length of a new password. at is its JSON pointer.
-func Validate(at, password string) error {
+// ValidatePassword checks the length of a new password. at is its JSON pointer.
+func ValidatePassword(at, password string) error {
 	var p apierr.Problems
 	switch n := utf8.RuneCountInString(strings.TrimSpace(password)); {
 	case n == 0 && password != "":

@@ -1,6 +1,4 @@
-// Package logincodes keeps the short codes of command lines that wait for somebody to approve their login. A code is only
-// in the memory of the node that issued it.
-package logincodes
+package login
 
 import (
 	"crypto/rand"
@@ -12,23 +10,23 @@ import (
 	"unicode"
 )
 
-// Life is how long a code is valid.
-const Life = 5 * time.Minute
+// CodeLife is how long a code is valid.
+const CodeLife = 5 * time.Minute
 
 // The rate at which one address may ask for codes. It cannot fill a table, so clients behind one proxy do not displace each
 // other.
 const (
-	PerSecond = 3
-	Burst     = 20
+	CodesPerSecond = 3
+	CodesBurst     = 20
 )
 
 const (
-	alphabet = "BCDFGHJKLMNPQRSTVWXZ" // spells no words (RFC 8628, section 6.1)
-	length   = 8
-	maxCodes = 1024
+	codeAlphabet = "BCDFGHJKLMNPQRSTVWXZ" // spells no words (RFC 8628, section 6.1)
+	codeLength   = 8
+	maxCodes     = 1024
 )
 
-// A Request is a login that waits for approval.
+// A Request is a command line's login that waits for approval.
 type Request struct {
 	Session string        `json:"session"` // the ID that its session will have
 	Address string        `json:"address"` // of the command line, or the name of a socket; empty if unknown
@@ -36,28 +34,29 @@ type Request struct {
 	Age     time.Duration `json:"age"`     // set by Find
 }
 
-type entry struct {
+type codeEntry struct {
 	Request
 	code          string
 	issued        time.Time
 	host, network netip.Prefix
 }
 
-// A Table holds a bounded number of requests. The zero value is empty.
-type Table struct {
+// A CodeTable holds a bounded number of requests, each under a short code. A code is only in the memory of the node that
+// issued it. The zero value is empty.
+type CodeTable struct {
 	mu      sync.Mutex
-	entries []entry // the oldest first
+	entries []codeEntry // the oldest first
 }
 
 // Add stores a request and returns its code. A full table makes room at the cost of the network with the most requests,
 // so that a flood displaces only itself.
-func (t *Table) Add(r Request, now time.Time) string {
-	added := entry{Request: r, issued: now, host: prefix(r.Address, 32, 64), network: prefix(r.Address, 24, 32)}
+func (t *CodeTable) Add(r Request, now time.Time) string {
+	added := codeEntry{Request: r, issued: now, host: prefix(r.Address, 32, 64), network: prefix(r.Address, 24, 32)}
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
-	for len(t.entries) > 0 && now.Sub(t.entries[0].issued) >= Life {
+	for len(t.entries) > 0 && now.Sub(t.entries[0].issued) >= CodeLife {
 		t.entries = t.entries[1:]
 	}
 
@@ -73,7 +72,7 @@ func (t *Table) Add(r Request, now time.Time) string {
 }
 
 // evict removes the oldest request of the busiest address in the busiest network.
-func (t *Table) evict() {
+func (t *CodeTable) evict() {
 	networks, hosts := map[netip.Prefix]int{}, map[netip.Prefix]int{}
 	for _, e := range t.entries {
 		networks[e.network]++
@@ -90,12 +89,12 @@ func (t *Table) evict() {
 }
 
 // Find returns the request with a code, or nil if there is none or it has expired.
-func (t *Table) Find(code string, now time.Time) *Request {
+func (t *CodeTable) Find(code string, now time.Time) *Request {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
 	i := t.index(code)
-	if i < 0 || now.Sub(t.entries[i].issued) >= Life {
+	if i < 0 || now.Sub(t.entries[i].issued) >= CodeLife {
 		return nil
 	}
 
@@ -105,7 +104,7 @@ func (t *Table) Find(code string, now time.Time) *Request {
 }
 
 // Remove forgets a code.
-func (t *Table) Remove(code string) {
+func (t *CodeTable) Remove(code string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -114,8 +113,8 @@ func (t *Table) Remove(code string) {
 	}
 }
 
-func (t *Table) index(code string) int {
-	return slices.IndexFunc(t.entries, func(e entry) bool { return e.code == code })
+func (t *CodeTable) index(code string) int {
+	return slices.IndexFunc(t.entries, func(e codeEntry) bool { return e.code == code })
 }
 
 // prefix returns the network of an address with the length for its family, or the zero value for no address.
@@ -129,20 +128,22 @@ func prefix(address string, bits4, bits6 int) netip.Prefix {
 
 func newCode() string {
 	var letters string
-	for len(letters) < length {
+	for len(letters) < codeLength {
 		for _, r := range rand.Text() {
-			if strings.ContainsRune(alphabet, r) {
+			if strings.ContainsRune(codeAlphabet, r) {
 				letters += string(r)
 			}
 		}
 	}
-	return format(letters)
+	return formatCode(letters)
 }
 
-func format(letters string) string { return letters[:length/2] + "-" + letters[length/2:length] }
+func formatCode(letters string) string {
+	return letters[:codeLength/2] + "-" + letters[codeLength/2:codeLength]
+}
 
-// Parse returns a typed code as Add writes it, and whether it can be one. It ignores case, spaces and dashes.
-func Parse(typed string) (code string, ok bool) {
+// ParseCode returns a typed code as Add writes it, and whether it can be one. It ignores case, spaces and dashes.
+func ParseCode(typed string) (code string, ok bool) {
 	letters := strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) || unicode.Is(unicode.Dash, r) {
 			return -1
@@ -150,8 +151,8 @@ func Parse(typed string) (code string, ok bool) {
 		return unicode.ToUpper(r)
 	}, typed)
 
-	if len(letters) != length || strings.Trim(letters, alphabet) != "" {
+	if len(letters) != codeLength || strings.Trim(letters, codeAlphabet) != "" {
 		return "", false
 	}
-	return format(letters), true
+	return formatCode(letters), true
 }

@@ -1,4 +1,4 @@
-package logincodes
+package login
 
 import (
 	"fmt"
@@ -12,7 +12,7 @@ func TestFloodDisplacesOnlyItself(t *testing.T) {
 		"the same /24":    func(i int) string { return fmt.Sprint("192.0.2.", 10+i%200) },
 		"a /64 each time": func(i int) string { return fmt.Sprintf("2001:db8:%x::1", i) },
 	} {
-		var table Table
+		var table CodeTable
 		var now time.Time
 		before := table.Add(Request{Address: "192.0.2.1"}, now)
 		for i := range maxCodes + 20 {
@@ -27,7 +27,7 @@ func TestFloodDisplacesOnlyItself(t *testing.T) {
 			t.Errorf("%s: %d codes, want at most %d", name, n, maxCodes)
 		}
 
-		table.Add(Request{}, now.Add(Life))
+		table.Add(Request{}, now.Add(CodeLife))
 		if n := len(table.entries); n != 1 {
 			t.Errorf("%s: %d codes after the expiry, want 1", name, n)
 		}
@@ -39,8 +39,8 @@ func TestParse(t *testing.T) {
 		"bcdfghjk": "BCDF-GHJK", " BCDF – GHJK\n": "BCDF-GHJK",
 		"": "", "BCDF-GHJ": "", "BCDF-GHJKL": "", "BCAF-GHJK": "", "BCD\xffJK": "",
 	} {
-		if got, ok := Parse(typed); got != want || ok != (want != "") {
-			t.Errorf("Parse(%q) = %q, %v, want %q", typed, got, ok, want)
+		if got, ok := ParseCode(typed); got != want || ok != (want != "") {
+			t.Errorf("ParseCode(%q) = %q, %v, want %q", typed, got, ok, want)
 		}
 	}
 }
