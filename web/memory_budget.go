@@ -16,7 +16,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/budget"
 	"github.com/meridian-gtm/meridian/web/internal/limits"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
-	"github.com/meridian-gtm/meridian/web/internal/queue"
 )
 
 const (
@@ -34,7 +33,7 @@ const (
 // the configuration. Bodies, whose cost shows only as they are read, are charged to a pool.
 type memoryBudget struct {
 	size         int64
-	queues       sync.Map // a *queue.Queue by *routeClass
+	queues       sync.Map // a *limits.Queue by *routeClass
 	bodies       *budget.Pool
 	urgentBodies *budget.Pool
 	objects      objectCounter
@@ -48,12 +47,12 @@ func newMemoryBudget(memory int64) *memoryBudget {
 }
 
 // queueOf returns the queue of a class.
-func (m *memoryBudget) queueOf(class *routeClass) *queue.Queue {
+func (m *memoryBudget) queueOf(class *routeClass) *limits.Queue {
 	q, ok := m.queues.Load(class)
 	if !ok {
-		q, _ = m.queues.LoadOrStore(class, queue.New(m.size/class.part))
+		q, _ = m.queues.LoadOrStore(class, limits.NewQueue(m.size/class.part))
 	}
-	return q.(*queue.Queue)
+	return q.(*limits.Queue)
 }
 
 // requestBudget is one request's share of the node's memory budget.

@@ -1,5 +1,4 @@
-// Package queue shares an amount of memory among requests whose cost is known before they start.
-package queue
+package limits
 
 import (
 	"context"
@@ -9,8 +8,9 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// A Queue admits requests while their costs fit into its size. No caller gets more than [Queue.MaxCost], so other callers
-// never wait behind more than that of a burst. Likewise, a caller's burst on one route waits behind its other routes.
+// A Queue shares an amount of memory among requests whose cost is known before they start. It admits them while their
+// costs fit into its size. No caller gets more than [Queue.MaxCost], so other callers never wait behind more than that of
+// a burst. Likewise, a caller's burst on one route waits behind its other routes.
 type Queue struct {
 	size    int64
 	all     *semaphore.Weighted
@@ -29,8 +29,8 @@ type gate struct {
 	users int // requests that hold it or wait for it
 }
 
-// New returns a queue of size bytes.
-func New(size int64) *Queue {
+// NewQueue returns a queue of size bytes.
+func NewQueue(size int64) *Queue {
 	return &Queue{size: size, all: semaphore.NewWeighted(size), gates: map[gateKey]*gate{}}
 }
 
