@@ -12,14 +12,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
-	"github.com/meridian-gtm/meridian/web/internal/nameservers"
 	"github.com/meridian-gtm/meridian/web/internal/suggest"
 )
 
 // SuggestNameservers responds with the changes that bring the zones' nameservers in line with the nodes.
 func (s *server) SuggestNameservers(c *gin.Context) {
 	writeSuggestion(s, c, func(from suggest.Cluster, in api.NameserverOutline) (*api.NameserverSuggestion, error) {
-		return nameservers.Plan(from.State, in)
+		return suggest.Nameservers(from.State, in)
 	})
 }
 

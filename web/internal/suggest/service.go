@@ -1,6 +1,6 @@
 // Package suggest builds ordinary services, monitors and zones with the recommended values, for the CLI and the UI. It
-// also builds later edits of their servers, and advises on monitors that were written by hand. It changes nothing. Start
-// reading at [Service] and [Edit].
+// also builds later edits of their servers and nameservers, and advises on monitors that were written by hand. It changes
+// nothing. Start reading at [Service], [Edit] and [Nameservers].
 package suggest
 
 import (

@@ -1,4 +1,4 @@
-package nameservers
+package suggest
 
 import (
 	"fmt"
@@ -28,7 +28,7 @@ func parentSteps(before, after *policy.State) []api.ProviderStep {
 			continue
 		}
 
-		was, is := delegation(before, z.Name), delegation(after, z.Name)
+		was, is := delegationLines(before, z.Name), delegationLines(after, z.Name)
 		if added := without(is, was); len(added) > 0 {
 			steps = append(steps, api.ProviderStep{Text: fmt.Sprintf("At the parent of %s, add:", z.Name), Records: added})
 		}
@@ -39,10 +39,10 @@ func parentSteps(before, after *policy.State) []api.ProviderStep {
 	return steps
 }
 
-// delegation returns the NS records and the glue that a zone's parent needs, as lines of a master file.
-func delegation(s *policy.State, zone dnszone.Name) (lines []string) {
+// delegationLines returns the NS records and the glue that a zone's parent needs, as lines of a master file.
+func delegationLines(s *policy.State, zone dnszone.Name) (lines []string) {
 	ttl := rrsetKey{zone, zone, dnszone.TypeNS}.in(s).TTL
-	for _, n := range serversOf(s, zone) {
+	for _, n := range nameserversOf(s, zone) {
 		lines = append(lines, fmt.Sprintf("%s %d NS %s", zone.FQDN(), ttl, n.Name.FQDN()))
 		for _, a := range n.Addresses {
 			if n.Name.Under(zone) {
@@ -57,7 +57,7 @@ func addressLine(name dnszone.Name, ttl uint32, a netip.Addr) string {
 	return fmt.Sprintf("%s %d %s %s", name.FQDN(), ttl, zonefile.TypeString(addressType(a)), a)
 }
 
-func serversOf(s *policy.State, zone dnszone.Name) []policy.Nameserver {
+func nameserversOf(s *policy.State, zone dnszone.Name) []policy.Nameserver {
 	return s.Nameservers(s.ZoneFor(zone), zone)
 }
 

@@ -1,4 +1,4 @@
-package nameservers
+package suggest
 
 import (
 	"net/netip"
@@ -11,10 +11,10 @@ import (
 
 // remove takes a nameserver out of the zones. Its stale addresses go once no zone lists it. Working ones stay, because
 // resolvers use them until the old NS records expire.
-func (p *planner) remove(item string) error {
+func (p *nameserverPlanner) remove(item string) error {
 	dead := map[dnszone.Name][]netip.Addr{}
 	for _, zone := range p.zones {
-		matches := slices.DeleteFunc(serversOf(p.before, zone), func(n policy.Nameserver) bool { return !p.matches(zone, n, item) })
+		matches := slices.DeleteFunc(nameserversOf(p.before, zone), func(n policy.Nameserver) bool { return !p.matches(zone, n, item) })
 		if len(matches) > 1 {
 			return invalidf("%q can mean %s or %s; give the full name", item, matches[0].Name, matches[1].Name)
 		}
@@ -31,7 +31,7 @@ func (p *planner) remove(item string) error {
 	}
 
 	for _, z := range p.after.Zones.All {
-		for _, n := range serversOf(p.after, z.Name) {
+		for _, n := range nameserversOf(p.after, z.Name) {
 			delete(dead, n.Name)
 		}
 	}
@@ -46,7 +46,7 @@ func (p *planner) remove(item string) error {
 
 // matches reports whether the user means a nameserver. A first label or a node's label never means another provider's
 // server, or one that leads to other nodes too.
-func (p *planner) matches(zone dnszone.Name, n policy.Nameserver, item string) bool {
+func (p *nameserverPlanner) matches(zone dnszone.Name, n policy.Nameserver, item string) bool {
 	if name, err := dnszone.ParseName(item); err == nil && name == n.Name {
 		return true
 	}
@@ -64,7 +64,7 @@ func (p *planner) matches(zone dnszone.Name, n policy.Nameserver, item string) b
 }
 
 // unlist removes an NS record from a zone, and from a parent that the cluster serves.
-func (p *planner) unlist(zone, name dnszone.Name) error {
+func (p *nameserverPlanner) unlist(zone, name dnszone.Name) error {
 	holders := []dnszone.Name{zone}
 	if parent, own := ownParent(p.before, zone); own {
 		holders = append(holders, parent)
@@ -84,14 +84,14 @@ func (p *planner) unlist(zone, name dnszone.Name) error {
 
 // replacePrimary names another nameserver in a zone's SOA record if that has the removed one, because dynamic updates
 // are sent there. It prefers a node.
-func (p *planner) replacePrimary(zone, removed dnszone.Name) {
+func (p *nameserverPlanner) replacePrimary(zone, removed dnszone.Name) {
 	key := rrsetKey{zone, zone, dnszone.TypeSOA}
 	soa := key.in(p.after).Data[0]
 	if dnszone.NameFromRData(soa[:min(len(soa), len(removed))]) != removed {
 		return
 	}
 
-	left := serversOf(p.after, zone)
+	left := nameserversOf(p.after, zone)
 	i := slices.IndexFunc(left, func(n policy.Nameserver) bool { return len(p.found.Behind(n)) > 0 })
 	p.set(key, soa, false)
 	p.set(key, append([]byte(left[max(i, 0)].Name), soa[len(removed):]...), true)

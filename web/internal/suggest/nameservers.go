@@ -1,6 +1,4 @@
-// Package nameservers builds the change of meridian zone nameservers. It corrects the addresses that package assess
-// finds stale, and adds or removes only the nameservers that the user names. Start with [Plan].
-package nameservers
+package suggest
 
 import (
 	"net/netip"
@@ -16,24 +14,25 @@ import (
 )
 
 const (
-	maxNamed    = 20 // nameservers to add and remove, each of which visits every zone
-	maxWarnings = 50
+	maxNamedNameservers   = 20 // nameservers to add and remove, each of which visits every zone
+	maxNameserverWarnings = 50
 )
 
-type planner struct {
-	editor
+type nameserverPlanner struct {
+	recordEditor
 	found *assess.Nameservers
 	stale map[dnszone.Name][]assess.StaleNameserver // by zone
 	zones []dnszone.Name                            // those to edit
 }
 
-// Plan returns the changes that an outline asks for, and those for the parent zones.
-func Plan(s *policy.State, in api.NameserverOutline) (*api.NameserverSuggestion, error) {
-	if len(in.Add)+len(in.Remove) > maxNamed {
-		return nil, invalidf("add and remove at most %d nameservers at a time", maxNamed)
+// Nameservers returns the changes that an outline asks for, and those for the parent zones. It corrects the addresses
+// that package assess finds stale, and adds or removes only the nameservers that the user names.
+func Nameservers(s *policy.State, in api.NameserverOutline) (*api.NameserverSuggestion, error) {
+	if len(in.Add)+len(in.Remove) > maxNamedNameservers {
+		return nil, invalidf("add and remove at most %d nameservers at a time", maxNamedNameservers)
 	}
 
-	p := &planner{editor: editor{before: s, after: s.Clone(), touched: map[rrsetKey]bool{}}}
+	p := &nameserverPlanner{recordEditor: recordEditor{before: s, after: s.Clone(), touched: map[rrsetKey]bool{}}}
 	for _, host := range in.Keep {
 		former, ok := s.FormerAddresses.Get(host)
 		if !ok {
@@ -68,7 +67,7 @@ func invalidf(format string, args ...any) error {
 }
 
 // survey finds the stale nameservers and the zones to edit. By default those are the zones that lead to a node, or did.
-func (p *planner) survey(named []string) error {
+func (p *nameserverPlanner) survey(named []string) error {
 	p.found = assess.NameserversOf(p.after)
 	p.stale = map[dnszone.Name][]assess.StaleNameserver{}
 	for _, s := range p.found.Stale {
@@ -88,7 +87,7 @@ func (p *planner) survey(named []string) error {
 
 	likely := func(s assess.StaleNameserver) bool { return s.Severity != policy.SeverityNote }
 	for _, z := range p.before.Zones.All {
-		if slices.ContainsFunc(p.stale[z.Name], likely) || len(p.found.Behind(serversOf(p.before, z.Name)...)) > 0 {
+		if slices.ContainsFunc(p.stale[z.Name], likely) || len(p.found.Behind(nameserversOf(p.before, z.Name)...)) > 0 {
 			p.zones = append(p.zones, z.Name)
 		}
 	}
@@ -96,7 +95,7 @@ func (p *planner) survey(named []string) error {
 }
 
 // correct replaces the stale addresses whose successor is clear.
-func (p *planner) correct() {
+func (p *nameserverPlanner) correct() {
 	for _, zone := range p.zones {
 		for _, s := range p.stale[zone] {
 			old, err := netip.ParseAddr(s.Host)
@@ -114,7 +113,7 @@ func (p *planner) correct() {
 }
 
 // finalWarnings returns the plan's warnings, and what is still wrong after it.
-func (p *planner) finalWarnings() []string {
+func (p *nameserverPlanner) finalWarnings() []string {
 	if p.before.Feature < feature.Nodes {
 		p.warnf("former addresses are not known until the cluster's new features are switched on (meridian cluster upgrade)")
 	}
@@ -124,5 +123,5 @@ func (p *planner) finalWarnings() []string {
 	for _, f := range assess.NameserversOf(p.after).Findings() {
 		list = append(list, f.String())
 	}
-	return message.Shorten(list, maxWarnings)
+	return message.Shorten(list, maxNameserverWarnings)
 }

@@ -1,4 +1,4 @@
-package nameservers
+package suggest
 
 import (
 	"fmt"
@@ -12,10 +12,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 )
 
-var hostname = regexp.MustCompile(`^[a-z0-9-]+(\.[a-z0-9-]+)*$`)
+var hostnamePattern = regexp.MustCompile(`^[a-z0-9-]+(\.[a-z0-9-]+)*$`)
 
 // add makes a node a nameserver of the zones, given NODE or NAME=NODE.
-func (p *planner) add(item string) error {
+func (p *nameserverPlanner) add(item string) error {
 	given, label, named := strings.Cut(item, "=")
 	if !named {
 		given, label = "", item
@@ -30,7 +30,7 @@ func (p *planner) add(item string) error {
 	}
 
 	for _, zone := range p.zones {
-		if !named && slices.Contains(p.found.Behind(serversOf(p.after, zone)...), label) {
+		if !named && slices.Contains(p.found.Behind(nameserversOf(p.after, zone)...), label) {
 			continue
 		}
 
@@ -47,14 +47,14 @@ func (p *planner) add(item string) error {
 }
 
 // nameFor returns the name under which a zone lists a node. given is the user's choice, if any.
-func (p *planner) nameFor(zone dnszone.Name, m policy.Member, given string) (dnszone.Name, error) {
+func (p *nameserverPlanner) nameFor(zone dnszone.Name, m policy.Member, given string) (dnszone.Name, error) {
 	if strings.Contains(given, ".") {
 		return parseHostname(given)
 	}
 
 	domain := p.domainOf(zone)
 	if given != "" {
-		for _, n := range serversOf(p.before, zone) {
+		for _, n := range nameserversOf(p.before, zone) {
 			if hasLabel(n.Name, given) && p.isOurs(zone, n) {
 				return n.Name, nil
 			}
@@ -84,7 +84,7 @@ func (p *planner) nameFor(zone dnszone.Name, m policy.Member, given string) (dns
 }
 
 // freeName returns the first of ns1, ns2 and so on that is unused or leads to the node already, as for a new zone.
-func (p *planner) freeName(domain dnszone.Name, m policy.Member) (dnszone.Name, error) {
+func (p *nameserverPlanner) freeName(domain dnszone.Name, m policy.Member) (dnszone.Name, error) {
 	for i := 1; ; i++ {
 		label := fmt.Sprint("ns", i)
 		name, err := parseHostname(label + "." + domain.String())
@@ -102,8 +102,8 @@ func (p *planner) freeName(domain dnszone.Name, m policy.Member) (dnszone.Name, 
 }
 
 // domainOf returns the domain in which a zone's nodes have their names, if the cluster serves it, or else the zone.
-func (p *planner) domainOf(zone dnszone.Name) dnszone.Name {
-	for _, n := range serversOf(p.before, zone) {
+func (p *nameserverPlanner) domainOf(zone dnszone.Name) dnszone.Name {
+	for _, n := range nameserversOf(p.before, zone) {
 		if p.isOurs(zone, n) && p.before.ZoneFor(n.Name.Parent()) != nil {
 			return n.Name.Parent()
 		}
@@ -112,18 +112,18 @@ func (p *planner) domainOf(zone dnszone.Name) dnszone.Name {
 }
 
 // isOurs reports whether a nameserver leads to a node, or did.
-func (p *planner) isOurs(zone dnszone.Name, n policy.Nameserver) bool {
+func (p *nameserverPlanner) isOurs(zone dnszone.Name, n policy.Nameserver) bool {
 	return len(p.found.Behind(n)) > 0 || slices.ContainsFunc(p.stale[zone], func(s assess.StaleNameserver) bool { return s.Name == n.Name })
 }
 
 // isStale reports whether a zone has a nameserver at an address that a node has left.
-func (p *planner) isStale(zone dnszone.Name, a netip.Addr) bool {
+func (p *nameserverPlanner) isStale(zone dnszone.Name, a netip.Addr) bool {
 	return slices.ContainsFunc(p.stale[zone], func(s assess.StaleNameserver) bool { return s.Host == a.String() })
 }
 
 // point gives a name the address of a node. Only if the user has named an existing nameserver does it replace other
 // addresses: the stale ones, or else those of the same family.
-func (p *planner) point(zone, name dnszone.Name, m policy.Member, named bool) error {
+func (p *nameserverPlanner) point(zone, name dnszone.Name, m policy.Member, named bool) error {
 	host, home := m.DNSHosts()[0], p.after.ZoneFor(name)
 	to, err := netip.ParseAddr(host)
 	switch {
@@ -139,7 +139,7 @@ func (p *planner) point(zone, name dnszone.Name, m policy.Member, named bool) er
 	have := home.AddressesOf(name)
 	old := slices.DeleteFunc(slices.Clone(have), func(a netip.Addr) bool { return !p.isStale(zone, a) })
 	if len(have) > 0 && !slices.Contains(have, to) {
-		if !lists(p.before, zone, name) {
+		if !listsNameserver(p.before, zone, name) {
 			return invalidf("%s has other addresses and is not a nameserver of %s; choose another name with --add NAME=%s", name, zone, m.Node)
 		}
 		if !named {
@@ -163,11 +163,11 @@ func (p *planner) point(zone, name dnszone.Name, m policy.Member, named bool) er
 }
 
 // list adds an NS record to a zone, and with its glue to a parent that the cluster serves.
-func (p *planner) list(zone, name dnszone.Name) {
+func (p *nameserverPlanner) list(zone, name dnszone.Name) {
 	p.set(rrsetKey{zone, zone, dnszone.TypeNS}, []byte(name), true)
 
 	parent, own := ownParent(p.before, zone)
-	if !own || !lists(p.after, zone, name) {
+	if !own || !listsNameserver(p.after, zone, name) {
 		return
 	}
 
@@ -179,14 +179,14 @@ func (p *planner) list(zone, name dnszone.Name) {
 	}
 }
 
-// lists reports whether a name is one of a zone's nameservers.
-func lists(s *policy.State, zone, name dnszone.Name) bool {
-	return slices.ContainsFunc(serversOf(s, zone), func(n policy.Nameserver) bool { return n.Name == name })
+// listsNameserver reports whether a name is one of a zone's nameservers.
+func listsNameserver(s *policy.State, zone, name dnszone.Name) bool {
+	return slices.ContainsFunc(nameserversOf(s, zone), func(n policy.Nameserver) bool { return n.Name == name })
 }
 
 func parseHostname(text string) (dnszone.Name, error) {
 	name, err := dnszone.ParseName(text)
-	if err != nil || !hostname.MatchString(name.String()) {
+	if err != nil || !hostnamePattern.MatchString(name.String()) {
 		return "", invalidf("%q is not a name for a nameserver; write it like ns4 or ns4.example.com", text)
 	}
 	return name, nil

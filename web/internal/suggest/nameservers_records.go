@@ -1,4 +1,4 @@
-package nameservers
+package suggest
 
 import (
 	"cmp"
@@ -19,14 +19,14 @@ type rrsetKey struct {
 	typ        uint16
 }
 
-// An editor changes records in a copy of a state.
-type editor struct {
+// A recordEditor changes records in a copy of a state.
+type recordEditor struct {
 	before, after *policy.State
 	touched       map[rrsetKey]bool
 	warnings      []string
 }
 
-func (e *editor) warnf(format string, args ...any) {
+func (e *recordEditor) warnf(format string, args ...any) {
 	e.warnings = append(e.warnings, fmt.Sprintf(format, args...))
 }
 
@@ -39,7 +39,7 @@ func (k rrsetKey) in(s *policy.State) dnszone.RRset {
 }
 
 // set adds a record, or removes it. A new RRset gets the TTL of the zone's NS records.
-func (e *editor) set(k rrsetKey, data []byte, present bool) {
+func (e *recordEditor) set(k rrsetKey, data []byte, present bool) {
 	set := k.in(e.after)
 	same := func(d []byte) bool {
 		return slices.Equal(zonefile.Canonical(k.typ, d), zonefile.Canonical(k.typ, data))
@@ -69,7 +69,7 @@ func (e *editor) set(k rrsetKey, data []byte, present bool) {
 }
 
 // setAddress adds or removes an address of a name in one zone.
-func (e *editor) setAddress(zone, name dnszone.Name, a netip.Addr, present bool) {
+func (e *recordEditor) setAddress(zone, name dnszone.Name, a netip.Addr, present bool) {
 	e.set(rrsetKey{zone, name, addressType(a)}, a.AsSlice(), present)
 }
 
@@ -81,7 +81,7 @@ func addressType(a netip.Addr) uint16 {
 }
 
 // replaceAddress replaces an address of a name wherever it is, also as glue. Without a valid successor it removes it.
-func (e *editor) replaceAddress(name dnszone.Name, old, successor netip.Addr) {
+func (e *recordEditor) replaceAddress(name dnszone.Name, old, successor netip.Addr) {
 	for z := e.after.ZoneFor(name); z != nil; z = e.after.ZoneFor(z.Name.Parent()) {
 		if !slices.Contains(z.AddressesOf(name), old) {
 			continue
@@ -95,7 +95,7 @@ func (e *editor) replaceAddress(name dnszone.Name, old, successor netip.Addr) {
 }
 
 // changes returns the edits as a batch, which fails if somebody else has changed one of the RRsets.
-func (e *editor) changes() []api.ChangeItem {
+func (e *recordEditor) changes() []api.ChangeItem {
 	keys := slices.SortedFunc(maps.Keys(e.touched), func(a, b rrsetKey) int {
 		return cmp.Or(cmp.Compare(a.zone, b.zone), cmp.Compare(a.name, b.name), cmp.Compare(a.typ, b.typ))
 	})
@@ -103,7 +103,7 @@ func (e *editor) changes() []api.ChangeItem {
 	items := []api.ChangeItem{}
 	var edit *api.ZoneEdit
 	for _, k := range keys {
-		was, is := texts(k.in(e.before)), texts(k.in(e.after))
+		was, is := recordTexts(k.in(e.before)), recordTexts(k.in(e.after))
 		if slices.Equal(was, is) {
 			continue
 		}
@@ -128,8 +128,8 @@ func (e *editor) changes() []api.ChangeItem {
 	return items
 }
 
-// texts returns the sorted records of an RRset in presentation format.
-func texts(set dnszone.RRset) (list []string) {
+// recordTexts returns the sorted records of an RRset in presentation format.
+func recordTexts(set dnszone.RRset) (list []string) {
 	for _, data := range set.Data {
 		text, _ := zonefile.FormatRData(set.Type, data) // stored records are valid
 		list = append(list, text)
