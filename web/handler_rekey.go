@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
-	"github.com/meridian-gtm/meridian/web/internal/exposure"
+	"github.com/meridian-gtm/meridian/web/internal/status"
 )
 
 // chosenTokenPattern matches text that is long enough to hold 256 bits.
@@ -23,22 +23,22 @@ var chosenTokenPattern = regexp.MustCompile(`^[!-~]{43,200}$`)
 // GetRekey responds with the progress of the latest rekey and, unless it runs, with a preview of the next.
 func (s *server) GetRekey(c *gin.Context) {
 	state := s.cfg.Node.State()
-	status := rekeyProgress(state)
-	if status.Running {
-		s.writeJSON(c, http.StatusOK, status)
+	rekey := rekeyProgress(state)
+	if rekey.Running {
+		s.writeJSON(c, http.StatusOK, rekey)
 		return
 	}
 
 	cluster := s.cfg.Node.Cluster(c.Request.Context())
-	status.Members = rekeyMembers(state, cluster)
-	status.LeftOut = countLeftOut(state)
-	status.Exposed = exposure.List(state, cluster, s.actorName)
+	rekey.Members = rekeyMembers(state, cluster)
+	rekey.LeftOut = countLeftOut(state)
+	rekey.Exposed = status.Exposures(state, cluster, s.actorName)
 
 	var err error
-	if status.Replaces, err = s.tryRekey(c, state, cluster); err != nil {
-		status.Refusal = err.Error()
+	if rekey.Replaces, err = s.tryRekey(c, state, cluster); err != nil {
+		rekey.Refusal = err.Error()
 	}
-	s.writeJSON(c, http.StatusOK, status)
+	s.writeJSON(c, http.StatusOK, rekey)
 }
 
 // StartRekey begins to replace the cluster's keys.
@@ -159,19 +159,19 @@ func rekeyProgress(state *policy.State) api.RekeyStatus {
 		return api.RekeyStatus{Pending: []string{}}
 	}
 
-	status := api.RekeyStatus{
+	rekey := api.RekeyStatus{
 		Generation: r.Generation, Running: r.Running(), Step: string(r.Step), Pending: []string{},
 		StartedBy: r.StartedBy, StartedAt: time.Unix(0, r.StartedAt).UTC(),
 	}
 	if !r.Running() {
-		status.FinishedAt = time.Unix(0, r.FinishedAt).UTC()
+		rekey.FinishedAt = time.Unix(0, r.FinishedAt).UTC()
 	}
 
 	for _, m := range state.RekeyPending() {
-		status.Pending = append(status.Pending, m.Node)
+		rekey.Pending = append(rekey.Pending, m.Node)
 	}
-	slices.Sort(status.Pending)
-	return status
+	slices.Sort(rekey.Pending)
+	return rekey
 }
 
 // rekeyMembers returns all members, sorted by label.

@@ -1,5 +1,6 @@
 // Package status sums up an installation for somebody in an incident: whether users are all right, what is wrong and
-// why, where the clients went, and what to do next. It builds the response of GET /status.
+// why, where the clients went, and what to do next. It builds the response of GET /status, and the [Exposures] that
+// remain after a rekey.
 //
 // Package assess makes the judgements. Start at report.go. survey.go arranges the assessment, and controls.go words it
 // for a drain. labels.go words the states of servers under controls, for the API's lists too. Each of the other files
