@@ -255,8 +255,7 @@ func (r *changesReader) putZone(at string, in *api.ZonePut) change.Body {
 	} else if in.Text != "" {
 		var err error
 		z, warnings, err = zonefile.Parse(strings.NewReader(in.Text), apex, "", zonefile.Limits{Tally: r.tally})
-		var refusal *apierr.Error
-		if errors.As(err, &refusal) {
+		if refusal, ok := errors.AsType[*apierr.Error](err); ok {
 			for _, m := range refusal.Problems { // line numbers refer to the zone file
 				m.Pointer = at + "/text"
 				p.Append(m)
@@ -280,8 +279,7 @@ func (r *changesReader) putObject(at string, in *objectPut) change.Body {
 		r.problems.Add(at, "putObject needs exactly one object, keyed by its kind (pool: {...}); found %d", len(in.kinds))
 	}
 
-	var refusal *apierr.Error
-	if errors.As(cmp.Or(document.CheckObjects(&c), document.CheckNewRecords(&c, r.state), r.precheckMerge(&c)), &refusal) {
+	if refusal, ok := errors.AsType[*apierr.Error](cmp.Or(document.CheckObjects(&c), document.CheckNewRecords(&c, r.state), r.precheckMerge(&c))); ok {
 		for _, m := range refusal.Problems {
 			if len(in.kinds) == 1 { // rewrite "/pools/0/x", which points into the one-object document
 				m.Pointer = at + "/" + in.kinds[0].Name + strings.TrimPrefix(m.Pointer, "/"+in.kinds[0].List+"/0")
@@ -301,8 +299,7 @@ func (r *changesReader) putConfig(at string, in *configPut) change.Body {
 	}
 
 	for _, err := range []error{alone, document.CheckObjects(&in.Document), document.CheckNewRecords(&in.Document, r.state)} {
-		var refusal *apierr.Error
-		if errors.As(err, &refusal) {
+		if refusal, ok := errors.AsType[*apierr.Error](err); ok {
 			for _, m := range refusal.Problems {
 				m.Pointer = at + "/document" + m.Pointer
 				r.problems.Append(m)

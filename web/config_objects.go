@@ -175,8 +175,7 @@ func putCondition(ifMatch, ifNoneMatch string) (string, error) {
 
 // trimPointers rewrites pointers into a one-object document as pointers into that object.
 func (o objectRoutes) trimPointers(err error) error {
-	var refusal *apierr.Error
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*apierr.Error](err); ok {
 		for i := range refusal.Problems {
 			refusal.Problems[i].Pointer = strings.TrimPrefix(refusal.Problems[i].Pointer, "/"+o.kind.List+"/0")
 		}

@@ -34,8 +34,7 @@ func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 		a.Share = &v.Share
 	}
 	if v.Active() && (v.Action == policy.Drain || v.Action == policy.Share) {
-		kept := v.KeptPercent()
-		a.Kept = &kept
+		a.Kept = new(v.KeptPercent())
 	}
 
 	if r := v.Ramp; r != nil {

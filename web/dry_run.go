@@ -68,7 +68,7 @@ func (s *server) applyDraft(state *policy.State, v policy.Draft) (*policy.State,
 // warning. A preview should not need force.
 func (s *server) dryRunForced(state *policy.State, ch change.Change, forced change.Body) (*policy.State, policy.Outcome, error) {
 	next, out, err := s.dryRunOn(state, ch)
-	if unsafe := new(apierr.Error); errors.As(err, &unsafe) && unsafe.Kind == apierr.Unsafe {
+	if unsafe, ok := errors.AsType[*apierr.Error](err); ok && unsafe.Kind == apierr.Unsafe {
 		ch.Body = forced
 		if next, out, err = s.dryRunOn(state, ch); err != nil {
 			return next, out, unsafe

@@ -162,8 +162,7 @@ func buildAnswerMap(now, from *snapshot.Snapshot, demand *capacity.Demand, servi
 
 	resp.Reach = reach
 	if from != now || len(params.Assume) > 0 {
-		e := comparison.Difference(svc, typ)
-		resp.Difference = &e
+		resp.Difference = new(comparison.Difference(svc, typ))
 	}
 	return resp, nil
 }

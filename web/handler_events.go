@@ -98,15 +98,12 @@ type eventID struct {
 // parseEventID parses a Last-Event-ID header. A missing or malformed one yields the zero ID, which precedes every
 // event.
 func parseEventID(text string) eventID {
-	i := strings.LastIndexByte(text, ':')
-	if i < 0 {
+	node, number, found := strings.CutLast(text, ":")
+	seq, err := strconv.ParseUint(number, 10, 64)
+	if !found || err != nil {
 		return eventID{}
 	}
-	seq, err := strconv.ParseUint(text[i+1:], 10, 64)
-	if err != nil {
-		return eventID{}
-	}
-	return eventID{text[:i], seq}
+	return eventID{node, seq}
 }
 
 // covers reports whether a client that received id has also received ev. An ID from another node covers nothing, so

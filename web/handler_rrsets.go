@@ -231,8 +231,7 @@ func (s *server) editRRset(c *gin.Context, status int, ifMatch, key string, cont
 	out, err := s.propose(c, ch)
 	u := edit.Updates[0]
 
-	var refusal *apierr.Error
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*apierr.Error](err); ok {
 		moved := *refusal
 		moved.Problems = nil
 		for _, p := range refusal.Problems {

@@ -82,14 +82,11 @@ func newRRsetPager(apex dnszone.Name, c *gin.Context, params api.ListRRsetsParam
 	}
 
 	if params.After != "" {
-		i := strings.LastIndexByte(params.After, '/')
-		if i >= 0 {
-			p.after, err = parseOwnerName(apex, params.After[:i])
+		owner, typ, found := strings.CutLast(params.After, "/")
+		if p.after, err = parseOwnerName(apex, owner); err == nil {
+			p.afterType, err = zonefile.ParseType(typ)
 		}
-		if i >= 0 && err == nil {
-			p.afterType, err = zonefile.ParseType(params.After[i+1:])
-		}
-		if i < 0 || err != nil {
+		if !found || err != nil {
 			return nil, apierr.Errorf(badRequest, `the parameter "after" must be the value of the field "next" in the previous page of results, such as mail.example.com./MX, not %q`, params.After)
 		}
 	}

@@ -161,8 +161,8 @@ func (s *server) previewDrain(c *gin.Context, target string, now int64, demand f
 	}
 
 	v.Allowed = false
-	var refusal *apierr.Error
-	if !errors.As(err, &refusal) || len(refusal.Problems) == 0 {
+	refusal, ok := errors.AsType[*apierr.Error](err)
+	if !ok || len(refusal.Problems) == 0 {
 		v.Problems = []string{s.display(err.Error())}
 		return v
 	}

@@ -72,7 +72,7 @@ func (s *server) planUndo(c *gin.Context, ch change.Change, rev uint64, force bo
 	}
 
 	next, out, err := attempt(force)
-	if unsafe := new(apierr.Error); !force && errors.As(err, &unsafe) && unsafe.Kind == apierr.Unsafe {
+	if unsafe, ok := errors.AsType[*apierr.Error](err); ok && !force && unsafe.Kind == apierr.Unsafe {
 		next, out, err = attempt(true)
 		out.Warn(needsForceWarning(unsafe))
 	}
@@ -103,8 +103,8 @@ func tieWarnings(old, next *policy.State) []string {
 
 // stripBatchDetails removes from err the references to parts of a batch that the caller did not write.
 func stripBatchDetails(err error) error {
-	var refusal *apierr.Error
-	if !errors.As(err, &refusal) {
+	refusal, ok := errors.AsType[*apierr.Error](err)
+	if !ok {
 		return err
 	}
 

@@ -2,7 +2,6 @@ package web
 
 import (
 	"net/http"
-	"net/url"
 	"runtime/debug"
 	"strconv"
 	"strings"
@@ -21,8 +20,7 @@ func escapeEndpointSlashes(next http.Handler) http.Handler {
 	const prefix = basePath + "/health/"
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if id, ok := strings.CutPrefix(r.URL.EscapedPath(), prefix); ok && strings.Contains(id, "/") {
-			u := new(url.URL)
-			*u = *r.URL
+			u := new(*r.URL)
 			id, end := id, ""
 			for _, act := range []string{"/probe", "/resume"} {
 				if before, ok := strings.CutSuffix(id, act); ok && r.Method == http.MethodPost { // otherwise it is an endpoint of that name

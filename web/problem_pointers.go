@@ -108,8 +108,8 @@ func pointerMapper(from, to *policy.Config) func(pointer string) (moved, elsewhe
 // relocateProblems rewrites the JSON pointers in err, such as "/changes/2/updates/0", to point into the request body:
 // "/changes/2/editZone/updates/0". before is the state to which the batch was applied.
 func (in changesRequest) relocateProblems(err error, before *policy.State) error {
-	var refusal *apierr.Error
-	if !errors.As(err, &refusal) {
+	refusal, ok := errors.AsType[*apierr.Error](err)
+	if !ok {
 		return err
 	}
 

@@ -30,8 +30,7 @@ func readBody(c *gin.Context, limit int64, allowed ...string) (data []byte, medi
 	}
 
 	data, err = io.ReadAll(chargedBody{http.MaxBytesReader(c.Writer, c.Request.Body, limit), budgetOf(c)})
-	var large *http.MaxBytesError
-	if err != nil && !errors.As(err, &large) {
+	if _, large := errors.AsType[*http.MaxBytesError](err); err != nil && !large {
 		err = apierr.Errorf(badRequest, "the request body is incomplete: %v", err)
 	}
 	return data, media, err
@@ -57,8 +56,8 @@ func checkJSON(data []byte) error {
 
 	var raw json.RawMessage
 	err := json.Unmarshal(data, &raw)
-	var syntax *json.SyntaxError
-	if !errors.As(err, &syntax) {
+	syntax, ok := errors.AsType[*json.SyntaxError](err)
+	if !ok {
 		return err
 	}
 

@@ -15,7 +15,8 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
+	"encoding/json/jsontext"
+	"fmt"
 	"log"
 	"os"
 	"regexp"
@@ -59,56 +60,38 @@ func convertToJSON(from, to string) {
 	}
 
 	var b bytes.Buffer
-	writeNode(&b, doc.Content[0])
-	b.WriteByte('\n')
+	if err := writeNode(jsontext.NewEncoder(&b), doc.Content[0]); err != nil {
+		log.Fatal(err)
+	}
 	if err := os.WriteFile(to, b.Bytes(), 0o644); err != nil {
 		log.Fatal(err)
 	}
 }
 
 // writeNode writes n as JSON.
-func writeNode(b *bytes.Buffer, n *yaml.Node) {
-	switch n.Kind {
-	case yaml.MappingNode:
-		b.WriteByte('{')
-		for i := 0; i < len(n.Content); i += 2 {
-			if i > 0 {
-				b.WriteByte(',')
-			}
-			writeString(b, n.Content[i].Value)
-			b.WriteByte(':')
-			writeNode(b, n.Content[i+1])
+func writeNode(enc *jsontext.Encoder, n *yaml.Node) error {
+	begin, end := jsontext.BeginArray, jsontext.EndArray
+	switch {
+	case n.Kind == yaml.AliasNode:
+		return fmt.Errorf("line %d: an alias", n.Line)
+	case n.Kind == yaml.MappingNode:
+		begin, end = jsontext.BeginObject, jsontext.EndObject
+	case n.Tag == "!!str":
+		return enc.WriteToken(jsontext.String(n.Value))
+	case n.Kind == yaml.ScalarNode:
+		if err := enc.WriteValue(jsontext.Value(n.Value)); err != nil {
+			return fmt.Errorf("line %d: %s %s cannot be written as JSON: %w", n.Line, n.Tag, n.Value, err)
 		}
-		b.WriteByte('}')
-	case yaml.SequenceNode:
-		b.WriteByte('[')
-		for i, c := range n.Content {
-			if i > 0 {
-				b.WriteByte(',')
-			}
-			writeNode(b, c)
-		}
-		b.WriteByte(']')
-	case yaml.ScalarNode:
-		if n.Tag == "!!str" {
-			writeString(b, n.Value)
-			return
-		}
-		if !json.Valid([]byte(n.Value)) {
-			log.Fatalf("line %d: %s %s cannot be written as JSON", n.Line, n.Tag, n.Value)
-		}
-		b.WriteString(n.Value)
-	default:
-		log.Fatalf("line %d: an alias", n.Line)
+		return nil
 	}
-}
 
-// writeString writes s as a JSON string.
-func writeString(b *bytes.Buffer, s string) {
-	enc := json.NewEncoder(b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(s); err != nil {
-		log.Fatal(err)
+	if err := enc.WriteToken(begin); err != nil {
+		return err
 	}
-	b.Truncate(b.Len() - 1) // drop the newline that Encode adds
+	for _, child := range n.Content {
+		if err := writeNode(enc, child); err != nil {
+			return err
+		}
+	}
+	return enc.WriteToken(end)
 }

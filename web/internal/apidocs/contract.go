@@ -211,8 +211,8 @@ func readField(name string, s specNode) docsField {
 
 // refName returns the name of the schema that s refers to with $ref, or "".
 func refName(s specNode) string {
-	ref := s.at("$ref").Value
-	return ref[strings.LastIndexByte(ref, '/')+1:]
+	_, name, _ := strings.CutLast(s.at("$ref").Value, "/")
+	return name
 }
 
 // resolveRef returns the part of doc that e refers to with $ref, or else e.
