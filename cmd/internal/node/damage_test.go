@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/local/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 )
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/notify"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/admission"
@@ -33,7 +34,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/apiserver"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/local/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/reload"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/restart"

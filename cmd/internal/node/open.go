@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/cluster/admission"
@@ -22,7 +23,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/health/vantage"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/acme"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/local/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/reload"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/restart"

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/local/crashloop"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/test/harness"
 )
 

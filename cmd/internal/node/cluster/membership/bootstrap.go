@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/local/crashloop"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
-	"github.com/meridian-gtm/meridian/cmd/internal/node/local/crashloop"
+	"github.com/meridian-gtm/meridian/cmd/internal/node/base/crashloop"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/views/alarm"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
