@@ -10,7 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -118,17 +118,11 @@ func toYAML(data []byte) ([]byte, error) {
 	chooseStyle(root, 0, 0)
 	root.Style &^= yaml.FlowStyle
 
-	var b bytes.Buffer
-	y := yaml.NewEncoder(&b)
-	y.SetIndent(2)
-
-	if err := y.Encode(root); err != nil {
+	text, err := yaml.Dump(root, yaml.WithV3Defaults(), yaml.WithIndent(2), yaml.WithLineWidth(-1))
+	if err != nil {
 		return nil, fmt.Errorf("writing the document: %w", err)
 	}
-	if err := y.Close(); err != nil {
-		return nil, fmt.Errorf("writing the document: %w", err)
-	}
-	return EscapeInvisible(b.Bytes(), YAML), nil
+	return EscapeInvisible(text, YAML), nil
 }
 
 // canonical returns a copy of a configuration with its branches in policy.Branch's canonical form, and with empty lists
@@ -269,6 +263,8 @@ func flowWidth(n *yaml.Node) (length int, ok bool) {
 
 var (
 	bareText = regexp.MustCompile(`^[A-Za-z0-9_/][A-Za-z0-9_./-]*$`)
+	// Text such as 0b-1, which the parser of 0.9.0 reads as a number.
+	signedDigits = regexp.MustCompile(`^0_*(b_*-_*[01][01_]*|o_*-_*[0-7][0-7_]*)$`)
 	// Words that older YAML parsers read as a boolean or null.
 	yaml11Keywords = []string{"y", "n", "yes", "no", "on", "off", "true", "false", "null"}
 )
@@ -278,9 +274,14 @@ func isYAML11Keyword(s string) bool { return slices.Contains(yaml11Keywords, str
 
 // needsNoQuotes reports whether every YAML parser reads s as a string without quotes.
 func needsNoQuotes(s string) bool {
-	if !bareText.MatchString(s) || isYAML11Keyword(s) {
+	if !bareText.MatchString(s) || isYAML11Keyword(s) || signedDigits.MatchString(s) {
 		return false
 	}
+	if s[0] < '0' || s[0] > '9' { // neither a number nor a date
+		return true
+	}
+
+	var value any
 	n := yaml.Node{Kind: yaml.ScalarNode, Value: s}
-	return n.ShortTag() == "!!str"
+	return n.Decode(&value) == nil && value == s
 }

@@ -85,7 +85,7 @@ func TestEncodeQuotesWhatIsNotPlainText(t *testing.T) {
 	for _, tc := range []struct{ in, want string }{
 		{"plain-text_1.2/x", "plain-text_1.2/x"}, {"192.0.2.1", "192.0.2.1"}, {"/healthz", "/healthz"}, {"500ms", "500ms"},
 		{"", `""`}, {"no", `"no"`}, {"On", `"On"`}, {"true", `"true"`}, {"null", `"null"`}, {"~", `"~"`}, {"1", `"1"`}, {"0x10", `"0x10"`},
-		{"1_000", `"1_000"`}, {"1e3", `"1e3"`}, {"010", `"010"`}, {"0o7", `"0o7"`}, {"1.5", `"1.5"`}, {".5", `".5"`}, {"-", `"-"`}, {"<<", `"<<"`},
+		{"1_000", `"1_000"`}, {"1e3", `"1e3"`}, {"010", `"010"`}, {"0o7", `"0o7"`}, {"0b-1", `"0b-1"`}, {"1.5", `"1.5"`}, {".5", `".5"`}, {"-", `"-"`}, {"<<", `"<<"`},
 		{"2001-01-01", `"2001-01-01"`}, {"a: b", `"a: b"`}, {"2001:db8::1", `"2001:db8::1"`}, {"*.example.com", `"*.example.com"`}, {"a #b", `"a #b"`},
 		{" a", `" a"`}, {"a\nb", `"a\nb"`}, {"\x00\x7f\u0085\u2028\ufeff", `"\0\x7F\N\L\uFEFF"`}, {"ä😀", `"ä\U0001F600"`}, {`"\`, `"\"\\"`},
 	} {
@@ -96,6 +96,20 @@ func TestEncodeQuotesWhatIsNotPlainText(t *testing.T) {
 		var back map[string]string
 		if err := DecodeInto(got, "f", &back); err != nil || back["k"] != tc.in {
 			t.Errorf("%q came back as %q, %v", tc.in, back["k"], err)
+		}
+	}
+}
+
+func TestEncodeKeepsNumbersAndLines(t *testing.T) {
+	fits := strings.Repeat("a", maxLineWidth-len(`k: ["1", ]`))
+	for in, want := range map[string]string{
+		`[0, -0, -1, 1.5, 1e+21, 18446744073709551615, 18446744073709551616]`: " [0, -0, -1, 1.5, 1e+21, 18446744073709551615, 18446744073709551616]",
+		`"` + strings.Repeat("a b ", 50) + `"`:                                ` "` + strings.Repeat("a b ", 50) + `"`,
+		`["1", "` + fits + `"]`:                                               ` ["1", ` + fits + `]`,
+		`["1", "a` + fits + `"]`:                                              "\n  - \"1\"\n  - a" + fits,
+	} {
+		if got, err := toYAML([]byte(`{"k": ` + in + `}`)); err != nil || string(got) != "k:"+want+"\n" {
+			t.Errorf("%s: got %q, %v; want %q", in, got, err, "k:"+want+"\n")
 		}
 	}
 }

@@ -3,10 +3,11 @@ package document
 import (
 	"bytes"
 	"encoding/json"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // jsonParser parses JSON that is known to be valid into a tree of yaml.Nodes. It finds the tokens itself, because
@@ -143,14 +144,23 @@ func (p *jsonParser) next(depth int) *yaml.Node {
 	case 'n':
 		n.Tag, n.Value = "!!null", p.readLiteral()
 	default:
-		n.Value = p.readLiteral()
-		n.Tag = n.ShortTag() // as YAML sees it, so that it can be written as YAML
-		if n.Tag != "!!int" {
+		n.Tag, n.Value = "!!int", p.readLiteral()
+		if !isYAMLInteger(n.Value) { // the encoder writes out a tag that it does not expect
 			n.Tag = "!!float"
 		}
 	}
 
 	return n
+}
+
+// isYAMLInteger reports whether the YAML library reads a JSON number as an integer.
+func isYAMLInteger(number string) bool {
+	if strings.HasPrefix(number, "-") {
+		i, err := strconv.ParseInt(number, 10, 64)
+		return err == nil && i != 0
+	}
+	_, err := strconv.ParseUint(number, 10, 64)
+	return err == nil
 }
 
 // newNode returns a scalar node at the current position, reusing a released one if possible.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // The tree of a JSON text has the tokens that encoding/json finds.

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"unsafe"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // Estimates of a node's peak allocation while it reads and applies a document.

@@ -3,7 +3,7 @@ package document
 import (
 	"fmt"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )

@@ -2,6 +2,7 @@ package document
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,7 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/textfile"
@@ -120,104 +121,83 @@ func parseYAML(data []byte) ([]*yaml.Node, *apierr.Problem) {
 }
 
 // scanYAML parses a text into its YAML documents, and omits the empty ones.
-func scanYAML(data []byte) (docs []*yaml.Node, p *apierr.Problem) {
-	lines := &lineReader{rest: data}
-	for dec := yaml.NewDecoder(lines); ; {
+func scanYAML(data []byte) ([]*yaml.Node, *apierr.Problem) {
+	text := forLibrary(data)
+	docs, err := loadYAML(text)
+	if e, ok := errors.AsType[*yaml.LoadError](err); ok {
+		return nil, syntaxProblem(firstError(e, text), data)
+	} else if err != nil {
+		return nil, &apierr.Problem{Message: err.Error()}
+	}
+	return docs, nil
+}
+
+// loadYAML is like scanYAML, for a text from [forLibrary].
+func loadYAML(text []byte) (docs []*yaml.Node, _ error) {
+	for dec := yaml.NewDecoder(bytes.NewReader(text)); ; {
 		var doc yaml.Node
 		if err := dec.Decode(&doc); errors.Is(err, io.EOF) {
 			return docs, nil
 		} else if err != nil {
-			return nil, syntaxProblem(err, lines.linesRead, data)
+			return nil, err
 		}
+
+		fromLibrary(&doc)
 		if root := doc.Content[0]; !isNull(root) {
 			docs = append(docs, root)
 		}
 	}
 }
 
-// lineReader returns one line at a time, so that the scanner's position is known after a syntax error. The scanner
-// itself reports only the line where the block began, which may be hundreds of lines earlier.
-type lineReader struct {
-	rest       []byte
-	linesRead  int
-	inDocument bool // no directive can come here
+// firstError returns an error in the lines before that of e, or else e. After a bracket that is not closed, the scanner
+// runs ahead of the parser, and may fail hundreds of lines later.
+func firstError(e *yaml.LoadError, text []byte) *yaml.LoadError {
+	if e.Stage != yaml.ScannerStage {
+		return e
+	}
+
+	rest := text
+	for range e.Mark.Line - 1 {
+		_, rest, _ = bytes.Cut(rest, []byte("\n"))
+	}
+
+	_, err := loadYAML(text[:len(text)-len(rest)])
+	first, ok := errors.AsType[*yaml.LoadError](err)
+	if ok && (first.Mark.Line < e.Mark.Line || e.Message == misplacedColon) { // a colon ends what was left open before it
+		return first
+	}
+	return e
 }
 
-// Read returns at most one line and counts the lines read. It rewrites a %YAML 1.2 directive as 1.1.
-func (d *lineReader) Read(p []byte) (int, error) {
-	if len(d.rest) == 0 {
-		return 0, io.EOF
-	}
+const misplacedColon = "mapping values are not allowed in this context"
 
-	line := d.rest
-	if i := bytes.IndexByte(line, '\n'); i >= 0 {
-		line = line[:i+1]
-	}
+var unknownAnchor = regexp.MustCompile(`^unknown anchor '(.*)' referenced$`)
 
-	n := copy(p, line)
+// syntaxProblem turns a YAML library error into a problem with a line and advice.
+func syntaxProblem(e *yaml.LoadError, data []byte) *apierr.Problem {
+	// At the end of the text, the library sees one line more.
+	last := 1 + bytes.Count(bytes.TrimSuffix(data, []byte("\n")), []byte("\n"))
+	reached := min(e.Mark.Line, last)
+	begun := min(cmp.Or(e.ContextMark.Line, reached), last)
 
-	// The library reads YAML 1.2 but rejects its directive.
-	const directive = "%YAML 1.2"
-	switch text := bytes.TrimSpace(p[:n]); {
-	case !d.inDocument && bytes.HasPrefix(p[:n], []byte(directive)):
-		p[len(directive)-1] = '1'
-	case len(text) > 0 && text[0] != '#' && text[0] != '%':
-		d.inDocument = !bytes.HasPrefix(line, []byte("..."))
-	}
-
-	if n == len(line) {
-		d.linesRead++
-	}
-
-	d.rest = d.rest[n:]
-	return n, nil
-}
-
-var (
-	yamlError     = regexp.MustCompile(`^yaml: (?:line (\d+): )?(.*)$`)
-	unknownAnchor = regexp.MustCompile(`^unknown anchor '(.*)' referenced$`)
-)
-
-// syntaxProblem turns a YAML library error into a problem with a line and advice. reached is the number of lines that
-// the scanner had read.
-func syntaxProblem(err error, reached int, data []byte) *apierr.Problem {
-	m := yamlError.FindStringSubmatch(err.Error())
-	if m == nil {
-		return &apierr.Problem{Message: err.Error()}
-	}
-
-	line, _ := strconv.Atoi(m[1]) // absent on the first line
-	msg := m[2]
-	if a := unknownAnchor.FindStringSubmatch(msg); a != nil {
-		p := &apierr.Problem{Message: fmt.Sprintf("alias *%s has no anchor before it; define &%[1]s first, or put the value in quotes", a[1])}
-		if i := bytes.Index(data, []byte("*"+a[1])); i >= 0 {
-			p.Line = 1 + bytes.Count(data[:i], []byte("\n"))
-			p.Column = 1 + utf8.RuneCount(data[bytes.LastIndexByte(data[:i], '\n')+1:i])
-		}
-		return p
-	}
-
-	// The library counts the lines of its parser from 0, those of its scanner from 1.
-	// At the end of the text both see one line more.
-	reached = max(reached, 1)
-	begun := min(max(line, 1), reached)
-	if strings.HasPrefix(msg, "did not find expected") && line > 0 {
-		begun = min(line+1, reached)
-	}
-
-	switch {
+	msg := e.Message
+	switch alias := unknownAnchor.FindStringSubmatch(msg); {
+	case alias != nil && !strings.HasPrefix(alias[1], "."):
+		return &apierr.Problem{Line: reached, Column: e.Mark.Column, Message: fmt.Sprintf("alias *%s has no anchor before it; define &%[1]s first, or put the value in quotes", alias[1])}
+	case alias != nil, strings.HasPrefix(msg, "did not find expected alphabetic or numeric character"):
+		return &apierr.Problem{Line: reached, Message: "a value that starts with * or & is an alias or an anchor; put a wildcard name in quotes, as in \"*.example.com\""}
 	case strings.Contains(msg, "',' or"):
 		return &apierr.Problem{Line: begun, Message: "a bracket that opens here is not closed, or a comma is missing in it: " + msg + " by line " + strconv.Itoa(reached)}
 	case strings.HasPrefix(msg, "did not find expected key"), strings.HasPrefix(msg, "did not find expected '-'"):
 		return &apierr.Problem{Line: reached, Message: fmt.Sprintf("%s: this line does not fit the block that starts on or before line %d; check the indentation", msg, begun)}
-	case strings.HasPrefix(msg, "did not find expected alphabetic or numeric character"):
-		return &apierr.Problem{Line: min(max(line, 1), reached), Message: "a value that starts with * or & is an alias or an anchor; put a wildcard name in quotes, as in \"*.example.com\""}
 	case strings.Contains(msg, "cannot start any token"):
 		return &apierr.Problem{Line: begun, Message: msg + ": put the value in quotes, and indent with spaces, not tabs"}
-	case strings.HasPrefix(msg, "mapping values are not allowed"):
+	case msg == misplacedColon:
 		return &apierr.Problem{Line: begun, Message: msg + ": check the indentation, and put a value with \": \" in it in quotes"}
 	case strings.HasPrefix(msg, "found unexpected end of stream"):
 		return &apierr.Problem{Line: begun, Message: msg + ": a closing quote is missing"}
+	case strings.HasPrefix(msg, "found a comment without"):
+		return &apierr.Problem{Line: reached, Column: e.Mark.Column, Message: msg + ": put a space before the #"}
 	}
 
 	return &apierr.Problem{Line: begun, Message: msg}

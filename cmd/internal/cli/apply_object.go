@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"go.yaml.in/yaml/v3"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
@@ -51,8 +50,13 @@ func (o *applyOptions) locate(err error) error {
 
 // isSingleObject reports whether the top level of text has a key that identifies an object.
 func isSingleObject(text []byte) bool {
+	if len(text) > maxSingleObject {
+		return false
+	}
+
 	var top struct{ Name, CIDR, ASN string }
-	return len(text) <= maxSingleObject && yaml.Unmarshal(text, &top) == nil && top.Name+top.CIDR+top.ASN != ""
+	root, _ := document.RawTree(text, "") // applying the text reports the error
+	return root != nil && root.Decode(&top) == nil && top.Name+top.CIDR+top.ASN != ""
 }
 
 // A reading is the result of decoding an object as one kind.

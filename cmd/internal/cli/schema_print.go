@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
@@ -119,11 +119,7 @@ func exampleText(n yaml.Node) string {
 	text, err := yaml.Marshal(&n)
 	if err == nil && len(text) > cmdutil.MaxLineWidth-12 {
 		plain(&n, 0)
-		var b strings.Builder
-		e := yaml.NewEncoder(&b)
-		e.SetIndent(2)
-		err = e.Encode(&n)
-		text = []byte(b.String())
+		text, err = yaml.Dump(&n, yaml.WithV3Defaults(), yaml.WithIndent(2), yaml.WithLineWidth(-1))
 	}
 
 	if err != nil {

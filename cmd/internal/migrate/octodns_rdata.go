@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // octoFields lists, for each record type whose values are mappings, the keys in RDATA order. "old|new" gives two names

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/tfconfig"
 	"github.com/meridian-gtm/meridian/cmd/test/harness"

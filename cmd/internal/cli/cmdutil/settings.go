@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host/localadmin"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/views/wording"
 )
 
@@ -26,7 +27,7 @@ type connectionSettings struct {
 
 // localNodeAddr returns the address of the socket of this machine's node.
 func localNodeAddr() string {
-	socket := filepath.Join(localadmin.DataDir(localadmin.DefaultConfig), policy.SocketName)
+	socket := filepath.Join(dataDirOf(localadmin.DefaultConfig), policy.SocketName)
 	return (&url.URL{Scheme: "unix", Path: socket, OmitHost: true}).String()
 }
 
@@ -123,4 +124,17 @@ func (s *connectionSettings) missingToken() error {
 
 	return errors.New("no API token: run meridian login, set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.tokenHint + "\n" +
 		cmp.Or(SessionsHint(), "On a node, sudo meridian needs no token, unless you give it a network address. meridian demo prints its token at startup"))
+}
+
+// dataDirOf returns the data directory that a node's configuration file names, or else the default.
+func dataDirOf(configFile string) string {
+	var cfg struct {
+		DataDir string `yaml:"dataDir"`
+	}
+
+	text, _ := os.ReadFile(configFile) // the node may still run without it
+	if root, _ := document.RawTree(text, configFile); root != nil {
+		_ = root.Decode(&cfg)
+	}
+	return cmp.Or(cfg.DataDir, localadmin.DefaultDataDir)
 }

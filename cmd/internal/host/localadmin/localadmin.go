@@ -10,8 +10,6 @@ import (
 	"os/user"
 	"strconv"
 	"strings"
-
-	"go.yaml.in/yaml/v3"
 )
 
 // Where a node keeps its files by default.
@@ -22,17 +20,6 @@ const (
 
 // TokenFile is the name of the token's file in the data directory.
 const TokenFile = "local.token"
-
-// DataDir returns the data directory that a node's configuration file names, or else the default.
-func DataDir(configFile string) string {
-	var cfg struct {
-		DataDir string `yaml:"dataDir"`
-	}
-
-	text, _ := os.ReadFile(configFile) // the node may still run without it
-	_ = yaml.Unmarshal(text, &cfg)
-	return cmp.Or(cfg.DataDir, DefaultDataDir)
-}
 
 // Token returns the token in a data directory. It follows no link out of the directory, by which its owner could have
 // root send any file to the socket.
