@@ -38,7 +38,8 @@ type keyImport struct {
 func (in *keyImport) unlockCost() int64 {
 	var file backup.ZoneKeys
 	if len(in.Files) == 1 {
-		_ = json.Unmarshal(bytes.TrimSpace(textfile.Normalize([]byte(in.Files[0].Content))), &file) // other files cost nothing
+		text, _ := textfile.Decode([]byte(in.Files[0].Content), "") // readFile reports the error
+		_ = json.Unmarshal(bytes.TrimSpace(text), &file)            // other files cost nothing
 	}
 	return int64(file.Lock.Memory) << 10
 }
@@ -281,7 +282,12 @@ func (im *keyImporter) warnOfMissingZSK() {
 
 // readFile returns the key pairs in one uploaded file.
 func (im *keyImporter) readFile(file api.KeyFile) ([]dnskey.Pair, error) {
-	text := bytes.TrimSpace(textfile.Normalize([]byte(file.Content)))
+	text, err := textfile.Decode([]byte(file.Content), "")
+	if err != nil {
+		return nil, err
+	}
+
+	text = bytes.TrimSpace(text)
 	extension := path.Ext(file.Name)
 	switch {
 	case file.Role != "" && file.Role != string(zonesign.KeyKSK) && file.Role != string(zonesign.KeyZSK):

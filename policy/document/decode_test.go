@@ -219,7 +219,7 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 			`f:1: a bracket that opens here is not closed, or a comma is missing in it: did not find expected ',' or ']' by line 1`,
 		}},
 		{"open quote", "regions:\n  - name: \"a\n    provider: b\n", []string{`f:2: found unexpected end of stream: a closing quote is missing`}},
-		{"not UTF-8", "regions:\n  - name: ä\xff\n", []string{`f:2:12: byte 0xff is not UTF-8 text`}},
+		{"not UTF-8", "regions:\n  - name: ä\xff\n", []string{`f:2:12: byte 0xff is not UTF-8 text; save the file as UTF-8`}},
 		{"control character", "regions:\n  - name: \x1b[31m\n", []string{`f:2:11: control character U+001B; write it as an escape in double quotes`}},
 		{"too large", strings.Repeat("#", MaxSize+1), []string{`f: the document is 33554433 bytes long; the limit is 33554432: apply it in parts, which are merged by name`}},
 	} {

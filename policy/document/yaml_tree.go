@@ -26,7 +26,11 @@ func parseWith(data []byte, tree *jsonParser) (*yaml.Node, *apierr.Problem) {
 		return nil, &apierr.Problem{Message: fmt.Sprintf("the document is %d bytes long; the limit is %d: apply it in parts, which are merged by name", len(data), MaxSize)}
 	}
 
-	data = textfile.Normalize(data)
+	data, err := textfile.Decode(data, "")
+	if err != nil {
+		return nil, &apierr.Problem{Message: err.Error()}
+	}
+
 	if json.Valid(data) && utf8.Valid(data) {
 		if root := tree.parse(data); tree.err == nil {
 			return root, nil
@@ -70,7 +74,7 @@ func checkText(data []byte) *apierr.Problem {
 
 		switch {
 		case c == utf8.RuneError && size == 1:
-			return &apierr.Problem{Line: line, Column: column, Message: fmt.Sprintf("byte 0x%02x is not UTF-8 text", data[i])}
+			return &apierr.Problem{Line: line, Column: column, Message: fmt.Sprintf("byte 0x%02x is not UTF-8 text; save the file as UTF-8", data[i])}
 		case c < ' ' && c != '\t' && c != '\n' && c != '\r', c >= 0x7f && c < 0xa0 && c != 0x85, c == 0xfffe, c == 0xffff:
 			return &apierr.Problem{Line: line, Column: column, Message: fmt.Sprintf("control character %U; write it as an escape in double quotes", c)}
 		}

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/meridian-gtm/meridian/policy/base/textfile"
 )
 
 // cfBalancer is a Cloudflare load balancer.
@@ -169,11 +167,16 @@ func (c *cfObjects) add(v jsonValue) error {
 
 // readCloudflareFile adds a file's objects to c. The file holds API responses, or just their results.
 func (b *builder) readCloudflareFile(f File, c *cfObjects) error {
-	pages, err := jsonObjects(f.Text, f.Name)
+	text, err := jsonText(f.Text, f.Name)
 	if err != nil {
 		return err
 	}
-	if len(pages) == 0 && strings.TrimSpace(string(textfile.Normalize(f.Text))) != "[]" {
+
+	pages, err := jsonObjects(text, f.Name)
+	if err != nil {
+		return err
+	}
+	if len(pages) == 0 && strings.TrimSpace(string(text)) != "[]" {
 		return fmt.Errorf("%s: expected a JSON response of Cloudflare's API, with a list under \"result\"", f.Name)
 	}
 

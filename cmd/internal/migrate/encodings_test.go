@@ -26,9 +26,7 @@ func encodingVariants(text string) map[string][]byte {
 		"UTF-8 with a mark":            []byte("\ufeff" + text),
 		"UTF-16LE, as PowerShell":      encodeUTF16(binary.LittleEndian, "\ufeff"+strings.ReplaceAll(text, "\n", "\r\n")),
 		"UTF-16BE":                     encodeUTF16(binary.BigEndian, "\ufeff"+text),
-		"UTF-16LE without a mark":      encodeUTF16(binary.LittleEndian, text),
 		"CRLF":                         []byte(strings.ReplaceAll(text, "\n", "\r\n")),
-		"CR":                           []byte(strings.ReplaceAll(text, "\n", "\r")),
 		"blanks at the ends":           []byte(strings.Join(lines, "  \n") + "  \n"),
 		"no line end at the end":       []byte(strings.Join(lines, "\n")),
 		"empty lines before and after": []byte("\n\n" + text + "\n\n"),
@@ -112,6 +110,19 @@ func TestEncodingsReadTheSame(t *testing.T) {
 		for how, text := range encodingVariants(c.text) {
 			if got, err := c.read(text); err != nil || got != want {
 				t.Errorf("%s, %s: error %v, want the same result as for the plain text:\n%.600s", name, how, err, got)
+			}
+		}
+
+		refused := map[string][]byte{
+			"UTF-16 without a byte-order mark": encodeUTF16(binary.LittleEndian, c.text),
+			"carriage return":                  []byte(strings.ReplaceAll(c.text, "\n", "\r")),
+		}
+		if name == "route53" || name == "cloudflare" {
+			refused["f:2: the line is not UTF-8"] = []byte("\n[\"\xfc\"]\n" + c.text)
+		}
+		for cause, text := range refused {
+			if _, err := c.read(text); err == nil || !strings.Contains(err.Error(), cause) {
+				t.Errorf("%s: error %v, want %q", name, err, cause)
 			}
 		}
 	}

@@ -84,9 +84,9 @@ func Gdnsd(path string) (*Result, error) {
 // gdnsdOriginShortcuts matches @Z and @F, gdnsd's shortcuts for the zone's and the file's origin.
 var gdnsdOriginShortcuts = regexp.MustCompile(`(?m)(^|[ \t.])@[ZF]([ \t\r]|$)`)
 
-// expandOriginShortcuts returns the plain text of a zone file, with apex in place of @Z and @F.
+// expandOriginShortcuts returns the text of a zone file with apex in place of @Z and @F.
 func expandOriginShortcuts(text []byte, apex dnszone.Name) []byte {
-	return gdnsdOriginShortcuts.ReplaceAll(textfile.Normalize(text), []byte("${1}"+apex.FQDN()+"${2}"))
+	return gdnsdOriginShortcuts.ReplaceAll(text, []byte("${1}"+apex.FQDN()+"${2}"))
 }
 
 // zoneNameOfFile returns the zone name that a gdnsd zone file's name encodes.
@@ -106,6 +106,10 @@ func (g *gdnsdImporter) importZoneFile(file string, ttl units.Seconds) error {
 	if err != nil {
 		g.noteSkipped(position{file: file}, "the file name is not a zone name: %v", err)
 		return nil
+	}
+
+	if text, err = textfile.Decode(text, file); err != nil {
+		return err
 	}
 
 	text = expandOriginShortcuts(text, apex)

@@ -40,11 +40,14 @@ type vscfParser struct {
 // readVSCF reads and parses a file and the files that it includes. depth counts the enclosing includes.
 func readVSCF(file string, depth int) (*vscfValue, error) {
 	text, err := os.ReadFile(file)
+	if err == nil {
+		text, err = textfile.Decode(text, file)
+	}
 	if err != nil {
 		return nil, err
 	}
 
-	return parseVSCF(bytes.ReplaceAll(textfile.Normalize(text), []byte(noBreakSpace), []byte("  ")), file, func(path string) ([]*vscfValue, error) {
+	return parseVSCF(bytes.ReplaceAll(text, []byte(noBreakSpace), []byte("  ")), file, func(path string) ([]*vscfValue, error) {
 		if depth >= maxIncludeDepth {
 			return nil, fmt.Errorf("$include is nested more than %d deep", maxIncludeDepth)
 		}

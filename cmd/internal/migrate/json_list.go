@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"unicode/utf8"
 
 	"github.com/meridian-gtm/meridian/policy/base/textfile"
 )
@@ -17,9 +18,19 @@ type jsonValue struct {
 	text []byte
 }
 
+// jsonText returns the text of a JSON file. It must be UTF-8, because encoding/json silently replaces other bytes.
+func jsonText(data []byte, file string) ([]byte, error) {
+	text, err := textfile.Decode(data, file)
+	for i, line := range bytes.Split(text, []byte("\n")) {
+		if !utf8.Valid(line) {
+			return nil, fmt.Errorf("%s:%d: the line is not UTF-8 text; save the file as UTF-8", file, i+1)
+		}
+	}
+	return text, err
+}
+
 // jsonValues splits a file into its top-level values, such as the concatenated pages of a list.
 func jsonValues(text []byte, file string) ([]jsonValue, error) {
-	text = textfile.Normalize(text)
 	d := json.NewDecoder(bytes.NewReader(text))
 	list, err := jsonValue{at: position{file, 1}, text: text}.split(d, false)
 	if rest := bytes.TrimLeft(text[d.InputOffset():], " \t\r\n"); err == nil && len(rest) > 0 {
@@ -102,7 +113,7 @@ func decodeElements[T any, P element[T]](values []jsonValue) ([]T, error) {
 // jsonObjects returns the objects of a file, which are at the top level or in top-level arrays. It returns no objects
 // if the file holds anything else.
 func jsonObjects(text []byte, file string) (list []jsonValue, err error) {
-	if start := bytes.TrimSpace(textfile.Normalize(text)); len(start) == 0 || (start[0] != '{' && start[0] != '[') {
+	if start := bytes.TrimSpace(text); len(start) == 0 || (start[0] != '{' && start[0] != '[') {
 		return nil, nil
 	}
 

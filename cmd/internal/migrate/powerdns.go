@@ -33,9 +33,14 @@ type luaService struct {
 // PowerDNS translates a zone file with LUA records. name is the zone's name, and may be empty unless the file has
 // relative names without $ORIGIN.
 func PowerDNS(text []byte, file string, name dnszone.Name) (*Result, error) {
+	text, err := textfile.Decode(text, file)
+	if err != nil {
+		return nil, err
+	}
+
 	p := &pdnsImporter{builder: &builder{}}
 	serviceIndex, seen := map[dnszone.Name]int{}, map[setKey]bool{}
-	list := p.extractSteeredRecords(textfile.Normalize(text), name, file, 0, func(t string) bool { return t == "LUA" || t == "ALIAS" })
+	list := p.extractSteeredRecords(text, name, file, 0, func(t string) bool { return t == "LUA" || t == "ALIAS" })
 	switch {
 	case len(p.zones) > 0:
 		p.prefix = p.zones[0].Name.String()

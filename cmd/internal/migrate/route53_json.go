@@ -11,6 +11,11 @@ var awsPageFields = []string{"MaxItems", "Marker", "NextMarker", "NextRecordName
 // readAWSList returns the elements listed under key in the JSON output of the aws command, and notes a truncated export.
 // A file holds one page, or several that are concatenated or in an array.
 func readAWSList[T any, P element[T]](b *builder, text []byte, file, key string) ([]T, error) {
+	text, err := jsonText(text, file)
+	if err != nil {
+		return nil, err
+	}
+
 	pages, err := jsonObjects(text, file)
 	if err != nil {
 		return nil, err

@@ -64,7 +64,6 @@ func (m *machine) scheduleBackups() error {
 		if generate {
 			m.say("The backups' passphrase would be written to %s.", m.cfg.Backup.PassphraseFile)
 		}
-		m.text = string(textfile.Normalize([]byte(m.text)))
 		m.printPlan("")
 		return nil
 	}
@@ -96,6 +95,9 @@ func (m *machine) planBackups() (err error) {
 	data, err := os.ReadFile(m.file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s does not exist; run this on a node, and name its configuration file with --config", m.file)
+	}
+	if err == nil {
+		data, err = textfile.Decode(data, m.file)
 	}
 	if err != nil {
 		return err

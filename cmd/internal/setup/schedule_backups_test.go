@@ -34,9 +34,6 @@ var backupSections = func() map[string]string {
 		strings.Clone,
 		withHeader,
 		strings.NewReplacer("\n", "\r\n").Replace,
-		strings.NewReplacer("\n", "\r").Replace,
-		func(s string) string { return "\ufeff" + strings.ReplaceAll(s, "\n", "\r\n") },
-		func(s string) string { return "\xff\xfe" + strings.Join(strings.Split(s, ""), "\x00") + "\x00" },
 		func(s string) string { return strings.TrimRight(strings.ReplaceAll(s, "\n", "\n  "), " ") },
 	} {
 		texts[save(plainConfig)] = save(withSection)
@@ -88,6 +85,21 @@ func wantScheduling(t *testing.T, args string, wantCode int, want string) (confi
 		t.Errorf("the output has the passphrase: %s", &out)
 	}
 	return string(text), string(secret)
+}
+
+func TestScheduleBackupsWritesUTF8(t *testing.T) {
+	for _, before := range []string{"\ufeff" + plainConfig, "\xff\xfe" + strings.Join(strings.Split(plainConfig, ""), "\x00") + "\x00"} {
+		existingNode(t, before)
+		if config, _ := wantScheduling(t, "", 0, "To start the backups"); config != withSection {
+			t.Errorf("%q became %q, want %q", before, config, withSection)
+		}
+	}
+
+	before := strings.ReplaceAll(plainConfig, "\n", "\r")
+	existingNode(t, before)
+	if config, passphrase := wantScheduling(t, "", 1, "carriage return"); config != before || passphrase != "" {
+		t.Errorf("a refusal wrote %q and %q", config, passphrase)
+	}
 }
 
 func TestScheduleBackups(t *testing.T) {

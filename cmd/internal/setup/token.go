@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
@@ -38,7 +39,12 @@ func (t joinToken) encode() string {
 // parseToken parses a join token, ignoring white space and surrounding quotes. It returns any other text as a bare
 // Secret, which may be an API token.
 func parseToken(input []byte) (joinToken, error) {
-	text := strings.Join(strings.Fields(string(textfile.Normalize(input))), "")
+	input, err := textfile.Decode(bytes.ReplaceAll(input, []byte("\r"), []byte("\n")), "the join token") // a terminal ends lines with CR
+	if err != nil {
+		return joinToken{}, err
+	}
+
+	text := strings.Join(strings.Fields(string(input)), "")
 	text = strings.Trim(text, "\"'`")
 
 	encoded, ok := strings.CutPrefix(text, tokenPrefix)

@@ -47,7 +47,12 @@ func ReadBIND(zone dnszone.Name, keyText, privateText []byte) (dnskey.Pair, erro
 		return dnskey.Pair{}, fmt.Errorf("the key has flags %d, so it is revoked or not a zone key; expected 256 or 257", flags)
 	}
 
-	private, err := readFields(privateText).key(public.Algorithm())
+	f, err := readFields(privateText)
+	if err != nil {
+		return dnskey.Pair{}, err
+	}
+
+	private, err := f.key(public.Algorithm())
 	if err != nil {
 		return dnskey.Pair{}, err
 	}
@@ -60,12 +65,19 @@ func ReadBIND(zone dnszone.Name, keyText, privateText []byte) (dnskey.Pair, erro
 }
 
 // IsPrivate reports whether text is in the format of a .private file.
-func IsPrivate(text []byte) bool { return readFields(text)["Private-key-format"] != "" }
+func IsPrivate(text []byte) bool {
+	f, _ := readFields(text) // an unreadable file has no fields
+	return f["Private-key-format"] != ""
+}
 
 // ReadPrivate reads a key from a .private file alone, as pdnsutil export-zone-key writes it. The file does not hold the
 // DNSKEY flags.
 func ReadPrivate(text []byte, flags uint16) (dnskey.Pair, error) {
-	f := readFields(text)
+	f, err := readFields(text)
+	if err != nil {
+		return dnskey.Pair{}, err
+	}
+
 	number, _, _ := strings.Cut(f["Algorithm"], " ")
 	algorithm, err := strconv.ParseUint(number, 10, 8)
 	if err != nil {
@@ -87,7 +99,7 @@ func ReadPrivate(text []byte, flags uint16) (dnskey.Pair, error) {
 
 // OutOfUse reports whether the dates in a .private file keep its key out of the zone at the time now.
 func OutOfUse(privateText []byte, now time.Time) bool {
-	f := readFields(privateText)
+	f, _ := readFields(privateText)                    // an unreadable file has no dates
 	publish, _ := time.Parse(timeFormat, f["Publish"]) // zero if there is none
 	remove, err := time.Parse(timeFormat, f["Delete"])
 	return now.Before(publish) || (err == nil && now.After(remove))
@@ -95,8 +107,13 @@ func OutOfUse(privateText []byte, now time.Time) bool {
 
 // readRecord reads the DNSKEY record of a .key file.
 func readRecord(zone dnszone.Name, text []byte) ([]byte, error) {
+	text, err := textfile.Decode(text, "the .key file")
+	if err != nil {
+		return nil, err
+	}
+
 	var words []string
-	for line := range strings.Lines(string(textfile.Normalize(text))) {
+	for line := range strings.Lines(string(text)) {
 		line, _, _ = strings.Cut(line, ";")
 		words = append(words, strings.Fields(line)...)
 	}
@@ -120,13 +137,14 @@ func readRecord(zone dnszone.Name, text []byte) ([]byte, error) {
 type privateFields map[string]string
 
 // readFields parses the "Name: value" lines of a BIND .private file.
-func readFields(text []byte) privateFields {
+func readFields(text []byte) (privateFields, error) {
+	text, err := textfile.Decode(text, "the .private file")
 	f := privateFields{}
-	for line := range strings.Lines(string(textfile.Normalize(text))) {
+	for line := range strings.Lines(string(text)) {
 		name, value, _ := strings.Cut(line, ":")
 		f[strings.TrimSpace(name)] = strings.TrimSpace(value)
 	}
-	return f
+	return f, err
 }
 
 // number decodes the named field as a base64 integer of at most maxBits bits.

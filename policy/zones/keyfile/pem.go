@@ -17,8 +17,13 @@ const pemType = "PRIVATE KEY"
 
 // ReadPEM reads a private key from Knot DNS's key store. The file does not hold the DNSKEY flags.
 func ReadPEM(text []byte, flags uint16) (dnskey.Pair, error) {
+	text, err := textfile.Decode(text, "")
+	if err != nil {
+		return dnskey.Pair{}, err
+	}
+
 	var keys []crypto.PrivateKey
-	for block, rest := pem.Decode(textfile.Normalize(text)); block != nil; block, rest = pem.Decode(rest) {
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		key, err := parseBlock(block)
 		if err != nil {
 			return dnskey.Pair{}, fmt.Errorf("cannot read the private key: %w", err)

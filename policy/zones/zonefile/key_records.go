@@ -36,7 +36,12 @@ func NormalizeKeys(text string) string {
 // KeyRecords parses a zone's DNSKEY, CDNSKEY, CDS and DS records, as dig and key tools print them. DS records become
 // CDS records, and signatures are skipped.
 func KeyRecords(zone dnszone.Name, text string) (list []zonesign.ForeignRecord, _ error) {
-	text = string(textfile.Normalize([]byte(text)))
+	decoded, err := textfile.Decode([]byte(text), "")
+	if err != nil {
+		return nil, apierr.Errorf(apierr.Invalid, "%v", err)
+	}
+
+	text = string(decoded)
 	if !strings.Contains(text, "(") { // no record spans lines
 		text = bareKey.ReplaceAllString(text, "@ DNSKEY $0")
 	}

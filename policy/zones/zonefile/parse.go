@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/miekg/dns"
 
@@ -29,11 +31,16 @@ func Parse(r io.Reader, apex dnszone.Name, file string, limits Limits) (*dnszone
 		return nil, nil, apierr.Errorf(apierr.Invalid, "the zone's name is malformed")
 	}
 
+	text, err := textfile.NewReader(r)
+	if err != nil {
+		return nil, nil, apierr.Problems{{File: file, Message: err.Error()}}.Err("the zone file cannot be read, so nothing was imported")
+	}
+
 	limits = limits.withDefaults()
 	p := &parser{
 		file:            file,
 		limits:          limits,
-		lex:             newLexer(textfile.NewReader(r), limits),
+		lex:             newLexer(text, limits),
 		apex:            apex,
 		generatedBefore: limits.Tally.generated,
 		origin:          []byte(apex),
@@ -107,6 +114,11 @@ func (p *parser) read() {
 			p.directive(e)
 		default:
 			p.entry(e)
+		}
+
+		// The name servers that such a file comes from serve its bytes too.
+		if i := slices.IndexFunc(e.tokens, func(t token) bool { return !utf8.ValidString(t.text) }); i >= 0 {
+			p.warn(e.tokens[i].errorf("the text is not UTF-8, and its bytes are served as they are; if they are meant as letters, save the file as UTF-8"))
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package zonefile
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -52,6 +53,15 @@ func TestMisleadingInput(t *testing.T) {
 		list := problemStrings(warnings)
 		if len(list) > 1 || len(list) == 0 != (c.warning == "") || (len(list) == 1 && !strings.HasPrefix(list[0], c.warning)) {
 			t.Errorf("%s: warnings %q, want %s", c.name, list, c.warning)
+		}
+	}
+}
+
+func TestParseWarnsOfLatin1(t *testing.T) {
+	for record, want := range map[string]bool{"w TXT \"gr\xfc\xdfe\"": true, `w TXT "gr\252\223e"`: false, "w TXT \"grüße\" ; gr\xfc\xdfe": false} {
+		_, warnings := parse(t, headText+record+"\n")
+		if got := strings.Contains(fmt.Sprint(warnings), "not UTF-8"); got != want {
+			t.Errorf("%q: warnings %v, want one of the encoding: %t", record, warnings, want)
 		}
 	}
 }

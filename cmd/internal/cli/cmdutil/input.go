@@ -26,10 +26,17 @@ func ReadFile(c *cobra.Command, file string) ([]byte, error) {
 	return os.ReadFile(file)
 }
 
-// ReadText is like ReadFile, but normalizes the encoding and line endings of the text. See [textfile.Normalize].
+// ReadText is like ReadFile, but converts the text with [textfile.Decode].
 func ReadText(c *cobra.Command, file string) ([]byte, error) {
 	data, err := ReadFile(c, file)
-	return textfile.Normalize(data), err
+	if err != nil {
+		return nil, err
+	}
+
+	if file == "-" {
+		file = "standard input"
+	}
+	return textfile.Decode(data, file)
 }
 
 // PromptHidden reads a line from the terminal without echoing it. Standard input must be a terminal.

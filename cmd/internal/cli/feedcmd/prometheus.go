@@ -97,10 +97,13 @@ func (p *prometheus) prepare() error {
 // readFlagFile returns the text in the file that a flag names, without its final line break.
 func readFlagFile(flag, path string) (string, error) {
 	data, err := os.ReadFile(path)
+	if err == nil {
+		data, err = textfile.Decode(data, path)
+	}
 	if err != nil {
 		return "", fmt.Errorf("cannot read %s: %w", flag, err)
 	}
-	return strings.TrimRight(string(textfile.Normalize(data)), "\r\n"), nil
+	return strings.TrimRight(string(data), "\r\n"), nil
 }
 
 // authorize adds the headers and credentials to a request. It reads the files each time, because they may be rotated.

@@ -15,7 +15,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
 	"github.com/meridian-gtm/meridian/cmd/internal/sidecar"
-	"github.com/meridian-gtm/meridian/policy/base/textfile"
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
@@ -84,7 +83,7 @@ func readSettings(cmd *cobra.Command, g *cmdutil.GlobalFlags, needFile bool) (se
 		return set, err
 	default:
 		set.hasFile = true
-		if err := document.DecodeInto(textfile.Normalize(data), set.file, &set.stored); err != nil {
+		if err := document.DecodeInto(data, set.file, &set.stored); err != nil {
 			return set, err
 		}
 	}

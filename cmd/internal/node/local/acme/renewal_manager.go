@@ -97,11 +97,14 @@ func NewDeferred(c *Config, node Node) *Manager {
 func (m *Manager) useFiles(c *Config, transport *http.Transport) error {
 	if c.CA != "" {
 		text, err := os.ReadFile(c.CA)
+		if err == nil {
+			text, err = textfile.Decode(text, c.CA)
+		}
 		if err != nil {
 			return fmt.Errorf("acme.ca: %w", err)
 		}
 		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
-		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(textfile.Normalize(text)) {
+		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(text) {
 			return fmt.Errorf("acme.ca: %s has no PEM certificate", c.CA)
 		}
 	}
@@ -109,7 +112,10 @@ func (m *Manager) useFiles(c *Config, transport *http.Transport) error {
 	if c.EAB != nil {
 		key, err := os.ReadFile(c.EAB.KeyFile)
 		if err == nil {
-			key, err = base64.RawURLEncoding.DecodeString(strings.Trim(string(textfile.Normalize(key)), "= \r\n"))
+			key, err = textfile.Decode(key, c.EAB.KeyFile)
+		}
+		if err == nil {
+			key, err = base64.RawURLEncoding.DecodeString(strings.Trim(string(key), "= \r\n"))
 		}
 		if err != nil {
 			return fmt.Errorf("acme.eab.keyFile must hold the HMAC key in base64url: %w", err)

@@ -1,7 +1,6 @@
 package nodeconfig
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -206,11 +205,15 @@ var urlPassword = regexp.MustCompile(`(?:\w+://)?[^\s:"']+:([^\s"]+)@`)
 
 // withoutPasswords returns a file with the passwords in its URLs overwritten. Lines and columns stay the same.
 func withoutPasswords(data []byte) []byte {
-	data = bytes.Clone(textfile.Normalize(data))
-	for _, at := range urlPassword.FindAllSubmatchIndex(data, -1) {
-		copy(data[at[2]:], strings.Repeat("x", at[3]-at[2]))
+	text, err := textfile.Decode(data, "")
+	if err != nil {
+		return data // decoding it fails again, and quotes no value
 	}
-	return data
+
+	for _, at := range urlPassword.FindAllSubmatchIndex(text, -1) {
+		copy(text[at[2]:], strings.Repeat("x", at[3]-at[2]))
+	}
+	return text
 }
 
 func (c *Config) setDefaults() {

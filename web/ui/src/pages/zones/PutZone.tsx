@@ -25,17 +25,17 @@ export function PutZone({ zone, etag, records, done }: { zone?: string; etag?: s
   const [mail, setMail] = useState('')
   const [how, setHow] = useState<string | null>(zone ? 'file' : 'new')
   const [text, setText] = useState('')
-  const [file, setFile] = useState<{ name: string; text: string }>()
+  const [file, setFile] = useState<{ name: string; text: string; unedited?: Blob }>()
   const [why, setWhy] = useState('')
   const [override, setOverride] = useState<string[]>([])
   const apex = (zone ?? name).trim().replace(/\.$/, '')
   const [seen, remember] = useSeen(etag)
   const put = useWrite((): Promise<{ body: Written }> => how === 'new'
     ? createZone(apex, server, mail, why, override)
-    : putZone(apex, file?.text ?? text, zone ? seen : '"0"', why, override))
+    : putZone(apex, file?.unedited ?? file?.text ?? text, zone ? seen : '"0"', why, override))
   const missing = !apex || (how === 'file' && !(file?.text ?? text).trim())
   const label = zone ? 'Import' : 'New zone'
-  const take = async (f: File | null) => { if (f) setFile({ name: f.name, text: await textOf(f) }) }
+  const take = async (f: File | null) => { if (f) setFile({ name: f.name, text: await textOf(f), unedited: new Blob([await f.arrayBuffer()]) }) }
   return (
     <>
       <Guarded why={whyNot}><Button size="compact-sm" variant={zone ? 'default' : 'filled'} data-disabled={whyNot ? true : undefined} aria-disabled={!!whyNot} onClick={() => { if (!whyNot) { put.reset(); setOverride([]); setFile(undefined); remember(); open() } }}>{label}</Button></Guarded>
@@ -63,7 +63,7 @@ export function PutZone({ zone, etag, records, done }: { zone?: string; etag?: s
                   </Group>
                   {(!file || file.text.length <= large) && (
                     <Textarea aria-label="Zone file" autosize minRows={8} maxRows={18} spellCheck={false} classNames={{ input: 'mono' }} value={file?.text ?? text}
-                      onChange={(e) => { if (file) setFile({ ...file, text: e.currentTarget.value }); else setText(e.currentTarget.value) }} placeholder={'$ORIGIN example.com.\n$TTL 300\n@ IN SOA …'} />
+                      onChange={(e) => { if (file) setFile({ name: file.name, text: e.currentTarget.value }); else setText(e.currentTarget.value) }} placeholder={'$ORIGIN example.com.\n$TTL 300\n@ IN SOA …'} />
                   )}
                 </Stack>
               </Tabs.Panel>

@@ -2,7 +2,7 @@ import { Refusal, readProblem } from '../../api/problem'
 import { write } from '../../api/client'
 
 /** Puts a whole zone from a master file. etag "0" creates only. */
-export function putZone(zone: string, text: string, etag: string | undefined, reason?: string, override?: string[]) {
+export function putZone(zone: string, text: string | Blob, etag: string | undefined, reason?: string, override?: string[]) {
   return write('put', '/zones/{zone}', { params: { path: { zone } }, body: text, bodySerializer: (b: unknown) => b, headers: { 'Content-Type': 'text/dns' } } as never, { etag, reason, override })
 }
 
@@ -23,11 +23,9 @@ export async function saveZone(zone: string) {
   setTimeout(() => URL.revokeObjectURL(url), 10_000)
 }
 
-/** The text of a file as programs save it: UTF-8, or UTF-16 by its byte-order mark or the zeros between its letters. */
+/** The text of a file to show: UTF-8, or UTF-16 by its byte-order mark. It may lose bytes, so send the file itself. */
 export async function textOf(file: Blob): Promise<string> {
   const bytes = new Uint8Array(await file.arrayBuffer())
   const [a, b] = bytes
-  const low = (a === 0xff && b === 0xfe) || (!!a && b === 0)
-  const high = (a === 0xfe && b === 0xff) || (a === 0 && !!b)
-  return new TextDecoder(low ? 'utf-16le' : high ? 'utf-16be' : 'utf-8').decode(bytes)
+  return new TextDecoder(a === 0xff && b === 0xfe ? 'utf-16le' : a === 0xfe && b === 0xff ? 'utf-16be' : 'utf-8').decode(bytes)
 }
