@@ -31,12 +31,12 @@ func (s *Store) refused(e change.Entry, refusal *apierr.Error) policy.Outcome {
 
 // dropStaged frees the chunks of the staged write that a refused entry would have committed, if it is such an entry.
 func (s *Store) dropStaged(ctx context.Context, inst *instance, lt *leaderTerm, refused change.Entry) {
-	staged, ok := refused.Change().Body.(*change.CommitStaged)
+	staged, ok := refused.Change().Body.(change.CommitStaged)
 	if !ok {
 		return
 	}
 
-	e, err := newEntry(change.Change{Body: &change.StageChunk{ID: staged.ID}}) // starts the write again, without data
+	e, err := newEntry(change.Change{Body: change.StageChunk{ID: staged.ID}}) // starts the write again, without data
 	if err == nil {
 		_, err = s.commit(ctx, inst, lt, e)
 	}

@@ -15,7 +15,7 @@ func TestAdmission(t *testing.T) {
 	c := newCluster(t, 3, func(i int, cfg *Config) {
 		id := cfg.ServerID
 		cfg.Admit = func(ch change.Change) (func(), *apierr.Error) {
-			_, isChunk := ch.Body.(*change.StageChunk)
+			_, isChunk := ch.Body.(change.StageChunk)
 			if _, ok := refusing.Load(id); ok && ch.Actor == "large" && !isChunk {
 				return nil, apierr.Errorf(apierr.Conflict, "no room").WithCode("full")
 			}

@@ -52,7 +52,7 @@ func TestFollowerCatchesUpOnLargeEntries(t *testing.T) {
 	away.stop()
 
 	z := zoneOfSize("big.example.", maxAppendBytes+1<<20)
-	if err := proposeWithRetry(t, leader.store, change.Change{Request: "big", Actor: "test", Body: &change.PutZone{Zone: z}}); err != nil {
+	if err := proposeWithRetry(t, leader.store, change.Change{Request: "big", Actor: "test", Body: change.PutZone{Zone: z}}); err != nil {
 		t.Fatal(err)
 	}
 

@@ -99,7 +99,7 @@ func TestSameLogSameState(t *testing.T) {
 	for i := range 200 {
 		c := putMember(fmt.Sprintf("r%d", i%150), fmt.Sprintf("m%d", i%40)) // includes retries and replacements
 		if i%7 == 3 {
-			c.Body = &change.DeleteMember{ID: fmt.Sprintf("m%d", i%40)}
+			c.Body = change.DeleteMember{ID: fmt.Sprintf("m%d", i%40)}
 		}
 		c.Clock = int64(i * 1000)
 		log = append(log, encoded(c))
@@ -162,11 +162,11 @@ func TestHookPanics(t *testing.T) {
 func FuzzApply(f *testing.F) {
 	f.Add(encoded(*initChange("n1", "192.0.2.1:1")))
 	f.Add(encoded(putMember("r", "x")))
-	f.Add(encoded(change.Change{Body: &change.StageChunk{ID: "s", Data: []byte("x")}}))
-	f.Add(encoded(change.Change{Body: &change.PutZone{Zone: zoneOfSize("z.example.", 300)}}))
+	f.Add(encoded(change.Change{Body: change.StageChunk{ID: "s", Data: []byte("x")}}))
+	f.Add(encoded(change.Change{Body: change.PutZone{Zone: zoneOfSize("z.example.", 300)}}))
 	f.Add([]byte{})
 	f.Add([]byte("\x01\x1c{\"kind\":\"stage.chunk\",\"v\":1}\x00\x01\x95")) // its ID is not UTF-8
-	f.Add(encoded(change.Change{Request: "\x95", Actor: "\x95", Body: &change.PutZone{Zone: zoneOfSize(`\149\000.example.`, 300)}}))
+	f.Add(encoded(change.Change{Request: "\x95", Actor: "\x95", Body: change.PutZone{Zone: zoneOfSize(`\149\000.example.`, 300)}}))
 
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m := newFSM(newTestHolder(t))

@@ -167,7 +167,7 @@ func testLog(t testing.TB) *slog.Logger {
 
 // initChange returns the change that bootstraps cluster c1 with one member.
 func initChange(id, addr string) *change.Change {
-	return &change.Change{Request: "init", Actor: "test", Body: &change.InitCluster{
+	return &change.Change{Request: "init", Actor: "test", Body: change.InitCluster{
 		Cluster: policy.Cluster{ID: "c1"}, Member: policy.Member{ID: id, Node: id, Cluster: addr}, Token: policy.Token{ID: "t", Hash: []byte{1}, Role: "admin"}}}
 }
 
@@ -355,7 +355,7 @@ func (c *testCluster) awaitConvergence(among ...*testNode) {
 
 // putMember returns a small change, which adds a member.
 func putMember(request, id string) change.Change {
-	return change.Change{Request: request, Actor: "test", Body: &change.PutMember{Member: policy.Member{ID: id, Node: id, Cluster: "192.0.2.1:7300"}}}
+	return change.Change{Request: request, Actor: "test", Body: change.PutMember{Member: policy.Member{ID: id, Node: id, Cluster: "192.0.2.1:7300"}}}
 }
 
 // write proposes a small change at the node, retrying until it is committed.

@@ -64,7 +64,7 @@ func (s *Store) proposeStaged(ctx context.Context, c change.Change, e change.Ent
 		}
 	}
 
-	c.Body = &change.CommitStaged{ID: id, SHA256: sum[:], Chunks: chunks}
+	c.Body = change.CommitStaged{ID: id, SHA256: sum[:], Chunks: chunks}
 	e, err := newEntry(c)
 	if err != nil {
 		return policy.Outcome{}, err
@@ -91,7 +91,7 @@ func (s *Store) stagingError(size, chunks int) error {
 // write that makes progress never runs out of time.
 func (s *Store) stageChunks(ctx context.Context, actor, id string, body []byte) (chunks int, err error) {
 	for data := range slices.Chunk(body, stageChunkSize) {
-		e, err := newEntry(change.Change{Actor: actor, Body: &change.StageChunk{ID: id, Seq: chunks, Data: data}})
+		e, err := newEntry(change.Change{Actor: actor, Body: change.StageChunk{ID: id, Seq: chunks, Data: data}})
 		if err != nil {
 			return chunks, err
 		}

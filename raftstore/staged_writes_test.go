@@ -46,7 +46,7 @@ func TestBigWriteIsStaged(t *testing.T) {
 	c := newCluster(t, 3)
 	at := c.followers()[0]
 	z := zoneOfSize("big.example.", 5<<20)
-	put := change.Change{Request: "big", Actor: "test", Body: &change.PutZone{Zone: z}}
+	put := change.Change{Request: "big", Actor: "test", Body: change.PutZone{Zone: z}}
 	big := make(chan error, 1)
 	began := make(chan struct{})
 	go func() {
@@ -109,7 +109,7 @@ func TestBigWriteAcrossLeaders(t *testing.T) {
 	z := zoneOfSize("big.example.", 8<<20)
 	result := make(chan error, 1)
 	go func() {
-		result <- proposeWithRetry(t, at.store, change.Change{Request: "big", Actor: "test", Body: &change.PutZone{Zone: z}})
+		result <- proposeWithRetry(t, at.store, change.Change{Request: "big", Actor: "test", Body: change.PutZone{Zone: z}})
 	}()
 	eventually(t, "the first pieces", func() bool { return at.store.State().Staged.Len() > 0 })
 	old.port.Streams().Cut()

@@ -39,7 +39,7 @@ func TestWritesFromEveryNodeAndRestart(t *testing.T) {
 			t.Errorf("a retry gave %+v, %v; first it was %+v", again, err, o)
 		}
 
-		refused, err := nd.store.Propose(t.Context(), change.Change{Actor: "test", Body: &change.DeleteMember{ID: "nobody"}})
+		refused, err := nd.store.Propose(t.Context(), change.Change{Actor: "test", Body: change.DeleteMember{ID: "nobody"}})
 		if apierr.KindOf(err) != apierr.NotFound || refused.Refused == nil {
 			t.Errorf("a refused change gave %+v, %v", refused, err)
 		}

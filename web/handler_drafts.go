@@ -95,7 +95,7 @@ func (s *server) encodeSigningDraft(in draftRequest) ([]byte, error) {
 	case in.Changes != nil || in.Rollback != nil || in.Undo != nil || in.Force || (in.RollKeys != nil && in.Unsign != nil):
 		return nil, apierr.Errorf(apierr.Invalid, `a draft that rolls DNSSEC keys ("rollKeys") or turns off signing ("unsign") can have no other field but "title"; put other changes in a separate draft`)
 	case in.Unsign != nil && in.Unsign.Zone != "":
-		return change.EncodeBody(in.Unsign)
+		return change.EncodeBody(*in.Unsign)
 	case in.RollKeys == nil || in.RollKeys.Zone == "":
 		return nil, apierr.Errorf(apierr.Invalid, `"rollKeys" and "unsign" each need a zone; give its name in their field "zone"`)
 	}

@@ -62,10 +62,7 @@ func checkLocalAdmin(state *policy.State, ch change.Change) error {
 
 // mayPassGate reports whether a change can open a gate, or create or lift a control.
 func mayPassGate(body change.Body) bool {
-	switch b := body.(type) {
-	case *change.Batch:
-		return mayPassGate(*b)
-	case change.Batch:
+	if b, ok := body.(change.Batch); ok {
 		return slices.ContainsFunc(b.Parts, func(part change.Part) bool { return mayPassGate(part.Body) })
 	}
 

@@ -111,7 +111,7 @@ var simNothing = policy.NewState()
 func (n *simNode) runStore(joins, found bool) {
 	var first *change.Change
 	if found {
-		first = &change.Change{Request: "found", Actor: "test", Body: &change.InitCluster{
+		first = &change.Change{Request: "found", Actor: "test", Body: change.InitCluster{
 			Cluster: policy.Cluster{ID: "c1"}, Member: n.member(), Token: policy.Token{ID: "t", Hash: []byte{1}, Role: "admin"}, Feature: feature.Latest}}
 	} else if joins && !n.join() {
 		return

@@ -1,6 +1,7 @@
 package change
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -10,127 +11,20 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
-// scopeRule returns the IDs of the objects that a change of one kind modifies, given the states before and after it.
-type scopeRule func(before, after *policy.State, b Body) []string
+// subjectScope returns the one object that a change is about.
+func subjectScope[B Body](b B, _, _ *policy.State) []string { return []string{subject(b)} }
 
-// unscopedOnly is the rule for changes that no caller with scopes may make, because they affect everything or belong to
-// the cluster itself.
-func unscopedOnly(_, _ *policy.State, b Body) []string { return []string{KindOf(b)} }
+// checkedInside returns no objects for a change that only wraps others, which are checked individually.
+func checkedInside[B Body](B, *policy.State, *policy.State) []string { return nil }
 
-// checkedInside is the rule for changes that only wrap others, which are checked individually.
-func checkedInside(_, _ *policy.State, _ Body) []string { return nil }
-
-// scopeRules maps each kind of change to the objects that a caller with scopes (Change.Scopes) must be allowed to
-// change. A kind that is not listed is unscopedOnly.
-var scopeRules = map[string]scopeRule{
-	"zone.put": typedScopeRule(func(_ *policy.State, b *PutZone) []string {
-		if b.Zone == nil { // rejected anyway
-			return nil
-		}
-		return []string{"zone/" + b.Zone.Name.String()}
-	}),
-	"zone.delete": typedScopeRule(func(_ *policy.State, b *DeleteZone) []string {
-		return []string{"zone/" + b.Name.String()}
-	}),
-	"zone.edit":  typedScopeRule(func(_ *policy.State, b *EditZone) []string { return []string{"zone/" + b.Zone.String()} }),
-	"zone.fetch": unscopedOnly, "secondary.refresh": unscopedOnly, "secondary.remove": unscopedOnly, "catalog.approve": unscopedOnly,
-	"member.key": unscopedOnly, "rekey.start": unscopedOnly, "rekey.step": unscopedOnly, "rekey.reseal": unscopedOnly,
-	"catalog.admit": unscopedOnly, "backup.create": unscopedOnly, "secret.bind": unscopedOnly, "cluster.step-down": unscopedOnly,
-	"config.put":      configScopeRule,
-	"object.put":      objectScopeRule,
-	"object.delete":   objectScopeRule,
-	"endpoint.put":    endpointScopeRule,
-	"endpoint.delete": endpointScopeRule,
-	"revision.rollback": func(before, after *policy.State, _ Body) []string {
-		return append(changedObjects(before, after), changedZones(before, after)...)
-	},
-	"control.put": typedScopeRule(func(s *policy.State, b *PutControl) []string {
-		if isUnknownForm(s, b.Target) {
-			return []string{b.Target}
-		}
-		return s.ObjectsInTarget(b.Target)
-	}),
-	"control.delete": typedScopeRule(func(s *policy.State, b *DeleteControl) []string {
-		c, ok := s.Controls.Get(b.ID)
-		if d, _ := s.EmptiedDrains.Get(b.ID); !ok && d.AwaitsMachine() {
-			return boundEndpoints(d.Ended.Binding)
-		}
-		if !ok { // nothing changes
-			return nil
-		}
-		if c.Binding != nil && c.Binding.GoneAt != 0 {
-			return boundEndpoints(c.Binding)
-		}
-		return s.ObjectsInControl(&c)
-	}),
-	"verdict.resume": typedScopeRule(func(_ *policy.State, b *ResumeEndpoint) []string { return []string{b.Endpoint} }),
-	"latency.put": typedScopeRule(func(_ *policy.State, b *PutLatency) (list []string) {
-		for _, m := range b.Measurements {
-			if m.Region == "" { // this deletes the subject in every region
-				list = append(list, "latency/"+m.Subject)
-			} else {
-				list = append(list, "region/"+m.Region)
-			}
-		}
-		return list
-	}),
-	"load.put": typedScopeRule(func(_ *policy.State, b *PutLoad) (list []string) {
-		for _, l := range b.Loads {
-			list = append(list, l.Target)
-		}
-		return list
-	}),
-	"load.retract":  typedScopeRule(func(_ *policy.State, b *RetractLoad) []string { return []string{b.Target} }),
-	"source.forget": typedScopeRule(sourceScopes),
-	"logs.remember": unscopedOnly,
-	"signal.put":    typedScopeRule(func(s *policy.State, b *PutSignal) []string { return signalScopes(s, b.Name) }),
-	"signal.delete": typedScopeRule(func(s *policy.State, b *DeleteSignal) []string { return signalScopes(s, b.Name) }),
-	"batch":         checkedInside, "stage.commit": checkedInside, "stage.chunk": checkedInside,
-	"probe.trial": unscopedOnly, // proposed without scopes, once the change that is tried has passed them
-
-	"dnssec.sign": signingScopeRule, "dnssec.roll": signingScopeRule, "dnssec.unsign": signingScopeRule, "dnssec.export": unscopedOnly, "dnssec.foreign": unscopedOnly, "dnssec.override": unscopedOnly, "dnssec.step": unscopedOnly,
-
-	"cluster.init": unscopedOnly, "cluster.recover": unscopedOnly, "feature.raise": unscopedOnly, "member.put": unscopedOnly, "member.delete": unscopedOnly,
-	"member.confirm-stopped": unscopedOnly, "member.shutdown": unscopedOnly, "member.return": unscopedOnly,
-	"control.expire": unscopedOnly, "verdicts.record": unscopedOnly, "measured.expire": unscopedOnly, "cookies.roll": unscopedOnly, "serials.raise": unscopedOnly,
-	"shedding.step": unscopedOnly, "beacons.record": unscopedOnly, "token.touch": unscopedOnly, "address.keep": unscopedOnly,
-	"endpoint.expire": unscopedOnly, "control.end": unscopedOnly, "promotions.adopt": unscopedOnly,
-	"entries.record": unscopedOnly, "bypass.dismiss": unscopedOnly, "schedules.resume": unscopedOnly, "passphrase.put": unscopedOnly,
-	"secret.put": unscopedOnly, "secret.delete": unscopedOnly, "token.put": unscopedOnly, "token.delete": unscopedOnly,
-	"tsig.put": unscopedOnly, "tsig.edit": unscopedOnly, "tsig.delete": unscopedOnly, "zone.update": unscopedOnly, "certificate.claim": unscopedOnly, "certificate.finish": unscopedOnly,
-	"session.copy": unscopedOnly, "access.end": unscopedOnly,
-	"user.put": unscopedOnly, "user.update": unscopedOnly, "user.delete": unscopedOnly, "session.put": unscopedOnly, "session.touch": unscopedOnly, "session.delete": unscopedOnly,
-	"oidc.put": unscopedOnly, "notified.put": unscopedOnly, "failing.put": unscopedOnly, "switch.put": unscopedOnly, "switch.delete": unscopedOnly,
-	"drill.start": unscopedOnly, "drill.step": unscopedOnly, "drill.result": unscopedOnly, "drill.approve": unscopedOnly, "drill.abort": unscopedOnly,
-	"failover.start": unscopedOnly, "failover.retry": unscopedOnly, "failover.skip": unscopedOnly,
-	"drill.outage": unscopedOnly, "drill.detect": unscopedOnly, "drill.judge": unscopedOnly, "drill.progress": unscopedOnly,
-	"drill.schedule": unscopedOnly, "report.put": unscopedOnly, "weights.record": unscopedOnly,
-	"draft.put": unscopedOnly, "draft.review": unscopedOnly, "draft.publish": unscopedOnly, "draft.close": unscopedOnly, "canary.start": unscopedOnly, "canary.end": unscopedOnly,
-	"state.restore": unscopedOnly, "incidents.put": unscopedOnly, "resolutions.record": unscopedOnly, "primaries.step": unscopedOnly, "switchover.failed": unscopedOnly,
-}
-
-// scopedByDiff lists the kinds whose scope rule compares the states before and after the change.
-var scopedByDiff = map[string]bool{"config.put": true, "revision.rollback": true}
-
-// configScopeRule returns the configuration objects that a change modified, and the zones that it edited with them.
-func configScopeRule(before, after *policy.State, b Body) []string {
+// configScopes returns the configuration objects that a change modified, and the zones that it edited with them.
+func configScopes[B Body](b B, before, after *policy.State) []string {
 	return append(changedObjects(before, after), recordOptionsOf(b).zoneScopes(before, after)...)
 }
 
-// objectScopeRule returns the object that a change names, and any other configuration objects that it changed.
-func objectScopeRule(before, after *policy.State, b Body) []string {
-	switch v := b.(type) { // subject expects pointers, as decoded from the log
-	case PutObject:
-		b = &v
-	case DeleteObject:
-		b = &v
-	}
-
-	named := subject(b)
-	if named == "" {
-		named = KindOf(b)
-	}
-	return append(configScopeRule(before, after, b), named)
+// objectScopes returns the object that a change names, and any other configuration objects that it changed.
+func objectScopes[B Body](b B, before, after *policy.State) []string {
+	return append(configScopes(b, before, after), cmp.Or(subject(b), KindOf(b)))
 }
 
 // changedZones returns the IDs of the zones whose records differ between two states.
@@ -145,20 +39,6 @@ func changedZones(before, after *policy.State) (list []string) {
 	return list
 }
 
-// typedScopeRule adapts a function of the earlier state and a typed body to a scopeRule. The body may be a value or a
-// pointer.
-func typedScopeRule[T any](rule func(*policy.State, *T) []string) scopeRule {
-	return func(before, _ *policy.State, b Body) []string {
-		if p, ok := any(b).(*T); ok {
-			return rule(before, p)
-		}
-		if v, ok := any(b).(T); ok {
-			return rule(before, &v)
-		}
-		return []string{KindOf(b)}
-	}
-}
-
 // applyScoped applies a body, and rejects it if it changes objects outside the caller's scopes.
 func (tx *txn) applyScoped(b Body) error {
 	scopes := tx.change.Scopes
@@ -171,16 +51,13 @@ func (tx *txn) applyScoped(b Body) error {
 
 	before := tx.Clone()
 	err := tx.applyBody(b)
-	rule, ok := scopeRules[KindOf(b)]
-	switch {
-	case !ok:
-		rule = unscopedOnly
-	case err != nil && scopedByDiff[KindOf(b)]: // a failed change has no difference to check
+	k := kindOf(b)
+	if err != nil && k.has(scopedByDiff) {
 		return err
 	}
 
 	var outOfScope []string
-	for _, object := range rule(before, tx.State, b) {
+	for _, object := range k.scopes(b, before, tx.State) {
 		if !scopes.Allow(before, object) && !slices.Contains(outOfScope, object) {
 			outOfScope = append(outOfScope, object)
 		}
@@ -200,7 +77,7 @@ func (tx *txn) applyScoped(b Body) error {
 // liftsOwnControl reports whether b lifts a control of the caller's that others' changes have taken beyond the caller's
 // scopes: it covers nothing, it has followed a rename, or another pool has been given its server.
 func (tx *txn) liftsOwnControl(b Body) bool {
-	lift, ok := bodyValue(b).(DeleteControl)
+	lift, ok := b.(DeleteControl)
 	if !ok || tx.Feature < feature.Endpoints {
 		return false
 	}

@@ -3,6 +3,7 @@ package change
 import (
 	"crypto/sha256"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -14,8 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
-// Every kind of change has a scope rule, and each rule is tested with a change inside and one outside the scopes. A new
-// kind fails here until it has both.
+// Every kind of change is forbidden to callers with scopes, or is tested here with a change inside and one outside them.
 func TestEveryKindHasScopeRule(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Latest)
 	first := cl.s.Revision
@@ -97,16 +97,10 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 	cl.accept(PutLoad{[]TargetLoad{load("pool/us", 1), load("pool/eu", 1)}})
 	cl.accept(PutSignal{Name: "us-ok", Status: policy.Up})
 	cl.accept(PutSignal{Name: "eu-ok", Status: policy.Up})
-	for _, k := range kinds {
-		rule, ok := scopeRules[k.name]
-		if !ok {
-			t.Errorf("%s has no rule in scopeRules (access_scopes.go): what objects is it about?", k.name)
-			continue
-		}
-
+	for _, k := range kindsByName {
 		c, tested := cases[k.name]
-		if !tested && k.name[:6] != "stage." { // staging has its own test
-			if objects := rule(cl.s, cl.s, k.empty()); len(objects) != 1 || objects[0] != k.name {
+		if !tested && !strings.HasPrefix(k.name, "stage.") { // staging has its own test
+			if objects := k.scopes(zeroBody(k), cl.s, cl.s); len(objects) != 1 || objects[0] != k.name {
 				t.Errorf("%s has a rule and no test of it", k.name)
 			}
 		}
@@ -123,9 +117,9 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 			fresh.rejectChange(apierr.Forbidden, "ci may change only zone/example.com, service/www.example.com", Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
 		}
 	}
-	for name := range scopeRules {
-		if !slices.ContainsFunc(kinds, func(k kind) bool { return k.name == name }) {
-			t.Errorf("scopeRules has %q, which is no kind", name)
+	for name := range cases {
+		if kindsByName[name] == nil {
+			t.Errorf("there are cases for %q, which is no kind", name)
 		}
 	}
 }
@@ -137,7 +131,7 @@ func TestScopesHoldForStagedChanges(t *testing.T) {
 		zone string
 		want bool
 	}{{"example.com", true}, {"example.org", false}} {
-		body, err := EncodeBody(&PutZone{zone(t, c.zone, "x."+c.zone+" A")})
+		body, err := EncodeBody(PutZone{zone(t, c.zone, "x."+c.zone+" A")})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -35,12 +35,6 @@ type ClaimCertificate struct {
 	Proofs    []policy.CertificateChallenge `json:"proofs,omitempty"`
 }
 
-// level returns the feature level that the change needs.
-func (ClaimCertificate) level() int { return feature.Zones }
-
-// subject returns the ID of the object that the change is about.
-func (b ClaimCertificate) subject() string { return "certificate/" + b.ID }
-
 func (b ClaimCertificate) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
@@ -88,12 +82,6 @@ func (b FinishCertificate) wait(level, failures int) time.Duration {
 	}
 	return max(min(doubled, longestRetry), min(b.RetryAfter, MaxRetryAfter))
 }
-
-// level returns the feature level that the change needs.
-func (FinishCertificate) level() int { return feature.Zones }
-
-// subject returns the ID of the object that the change is about.
-func (b FinishCertificate) subject() string { return "certificate/" + b.ID }
 
 func (b FinishCertificate) apply(tx *txn) error {
 	c, ok := tx.Certificates.Get(b.ID)

@@ -107,11 +107,8 @@ func stamp(s *policy.State, index uint64, clock int64) *policy.State {
 
 // dropStaged frees a staged write that its commit did not use, because the commit was rejected or was a retry.
 func dropStaged(s *policy.State, b Body) {
-	switch b := b.(type) {
-	case *CommitStaged:
-		s.Staged.Delete(b.ID)
-	case CommitStaged:
-		s.Staged.Delete(b.ID)
+	if commit, ok := b.(CommitStaged); ok {
+		s.Staged.Delete(commit.ID)
 	}
 }
 
@@ -150,7 +147,7 @@ func (tx *txn) applyBody(b Body) error {
 		return err
 	}
 
-	switch v := bodyValue(b).(type) {
+	switch v := b.(type) {
 	case encoding.BinaryMarshaler: // its decoder requires every field, or its parts come here themselves
 		return nil
 	case PutConfig: // validation has seen the names in these lists, which can be very long
@@ -165,6 +162,9 @@ func (tx *txn) applyBody(b Body) error {
 // applyChecked applies b as the whole change, updates the state that depends on it, and runs the checks that cover
 // every kind of change, including the safety rules.
 func (tx *txn) applyChecked(b Body) error {
+	if err := checkDeclared(b); err != nil {
+		return err
+	}
 	if err := tx.checkMayOverride(tx.change.Override); err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 			if rapid.IntRange(0, 4).Draw(t, "with match") == 0 {
 				p.IfMatch = ptr(rapid.SampledFrom([]uint64{0, s.Revision, s.ConfigRevision}).Draw(t, "match"))
 			}
-			if k := KindOf(p.Body); batchable[k] {
+			if kindOf(p.Body).has(batchable) {
 				b.Parts = append(b.Parts, p)
 			}
 		}

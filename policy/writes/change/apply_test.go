@@ -33,7 +33,7 @@ func TestFeatureLevel(t *testing.T) {
 
 	// A level above this version's must stop the node, which cannot know what it means.
 	before := cl.s
-	if _, _, err := Apply(cl.s, cl.index+1, Change{Body: &RaiseFeature{feature.Latest + 1}}); apierr.KindOf(err) != apierr.Unsupported || !strings.Contains(err.Error(), "upgrade this node") {
+	if _, _, err := Apply(cl.s, cl.index+1, Change{Body: RaiseFeature{feature.Latest + 1}}); apierr.KindOf(err) != apierr.Unsupported || !strings.Contains(err.Error(), "upgrade this node") {
 		t.Fatalf("raising the level above the latest: %v, want an Unsupported error that says to upgrade this node",
 			err)
 	}
@@ -110,7 +110,7 @@ func TestRequestsBounded(t *testing.T) {
 	cl := startCluster(t)
 	for i := range MaxRequests + 10 {
 		cl.index++
-		next, _, err := Apply(cl.s, cl.index, Change{Request: fmt.Sprintf("q%d", i), Body: &ExpireControls{}})
+		next, _, err := Apply(cl.s, cl.index, Change{Request: fmt.Sprintf("q%d", i), Body: ExpireControls{}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -302,7 +302,7 @@ func TestUnknownChanges(t *testing.T) {
 // A change that Decode cannot read must not reach the log, where it would stop every node.
 func TestEncodeRejectsUndecodableChanges(t *testing.T) {
 	for what, b := range map[string]Body{
-		"a zone without a name": DeleteZone{}, "no zone": PutZone{}, "no zone, by pointer": &PutZone{},
+		"a zone without a name": DeleteZone{}, "no zone": PutZone{},
 		"a status that is none": RecordVerdicts{[]policy.VerdictChange{{Was: 9}}},
 		"a number that is none": PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &location.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}},
 	} {

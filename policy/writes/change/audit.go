@@ -12,37 +12,20 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
-	"github.com/meridian-gtm/meridian/policy/writes/drill"
 )
-
-// unaudited lists the kinds of change that the audit log omits: frequent automatic updates from the cluster and from
-// programs, and the chunks of a staged write, which is audited on commit.
-var unaudited = map[string]bool{
-	"verdicts.record": true, "primaries.step": true, "switchover.failed": true, "latency.put": true, "load.put": true, "measured.expire": true, "signal.put": true, "zone.fetch": true, "serials.raise": true,
-	"cookies.roll": true, "stage.chunk": true, "session.put": true, "session.copy": true, "session.touch": true, "session.delete": true, // anyone can create many, and they change no answers
-	"notified.put": true, "drill.schedule": true, "report.put": true, "resolutions.record": true, "shedding.step": true, "beacons.record": true, "weights.record": true,
-	"logs.remember": true, "drill.detect": true, "token.touch": true, "failing.put": true, "entries.record": true, "promotions.adopt": true,
-	"member.key": true, "rekey.reseal": true, "drill.progress": true,
-}
-
-// auditOnly lists the kinds of change that get an entry in the audit log although they edit nothing that it covers.
-var auditOnly = map[string]bool{
-	"dnssec.export": true, "backup.create": true, "cluster.step-down": true, "probe.trial": true, "address.keep": true,
-	"bypass.dismiss": true, "schedules.resume": true, "member.confirm-stopped": true, "rekey.step": true,
-}
 
 // recordAudit appends an audit entry for a change or its rejection. If the change had too many edits to keep, it
 // returns their number.
 func recordAudit(was, is *policy.State, c *Change, body Body, byEndpoint map[string]bool, refused *apierr.Error) (omitted int) {
-	kind := KindOf(body)
-	if was.Feature < feature.Review || unaudited[kind] {
+	k := kindOf(body)
+	if was.Feature < feature.Review || k.has(unaudited) {
 		return 0
 	}
 
 	e := auditlog.Entry{
-		Index: is.Index, Clock: is.Clock, Actor: c.Actor, From: c.From, Request: c.Request, Kind: kind, Object: subject(body), Reason: c.Reason, Override: c.Override,
+		Index: is.Index, Clock: is.Clock, Actor: c.Actor, From: c.From, Request: c.Request, Kind: k.name, Object: k.subject(body), Reason: c.Reason, Override: c.Override,
 	}
-	if kind == "oidc.put" && was.Feature >= feature.Grants {
+	if k.name == "oidc.put" && was.Feature >= feature.Grants {
 		e.Object = oidcTable.prefix
 	}
 	if is.Revision != was.Revision {
@@ -65,8 +48,8 @@ func recordAudit(was, is *policy.State, c *Change, body Body, byEndpoint map[str
 		e.Note = refused.Error()
 	}
 
-	decidesStep := was.Feature >= feature.RealRuns && (kind == "failover.skip" || kind == "failover.retry") // the phase may stay
-	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && !auditOnly[kind] && !decidesStep {
+	decidesStep := was.Feature >= feature.RealRuns && (k.name == "failover.skip" || k.name == "failover.retry") // the phase may stay
+	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && !k.has(alwaysAudited) && !decidesStep {
 		return 0 // nothing changed
 	}
 
@@ -75,100 +58,7 @@ func recordAudit(was, is *policy.State, c *Change, body Body, byEndpoint map[str
 }
 
 // subject returns the ID of the one object that a change is about, or "" if there is no single object.
-func subject(b Body) string {
-	switch b := b.(type) {
-	case interface{ subject() string }:
-		return b.subject()
-	case *PutZone:
-		if b.Zone != nil {
-			return "zone/" + b.Zone.Name.String()
-		}
-	case *DeleteZone:
-		return "zone/" + b.Name.String()
-	case *EditZone:
-		return "zone/" + b.Zone.String()
-	case *PutControl:
-		return b.Target
-	case *DeleteControl:
-		return "control/" + b.ID
-	case *PutSecret:
-		return "secret/" + b.Name
-	case *DeleteSecret:
-		return "secret/" + b.Name
-	case *PutToken:
-		return "token/" + b.ID
-	case *DeleteToken:
-		return "token/" + b.ID
-	case *PutMember:
-		return "member/" + b.ID
-	case *DeleteMember:
-		return "member/" + b.ID
-	case *RecoverCluster:
-		return "member/" + b.Member.ID
-	case *PutSwitch:
-		return "switch/" + b.Name
-	case *DeleteSwitch:
-		return "switch/" + b.Name
-	case *DeleteSignal:
-		return "signal/" + b.Name
-	case *ResumeEndpoint:
-		return b.Endpoint
-	case *PutUser:
-		return "user/" + b.Name
-	case *UpdateUser:
-		return "user/" + b.Name
-	case *DeleteUser:
-		return "user/" + b.Name
-	case *PutDraft:
-		if b.ID != "" {
-			return "draft/" + b.ID
-		}
-	case *ReviewDraft:
-		return "draft/" + b.ID
-	case *PublishDraft:
-		return "draft/" + b.ID
-	case *CloseDraft:
-		return "draft/" + b.ID
-	case *StartCanary:
-		return "draft/" + b.ID
-	case *EndCanary:
-		return "draft/" + b.ID
-	case *PutObject:
-		if kind, name, err := soleObject(&b.Config); err == nil {
-			return kind.ID + "/" + name
-		}
-	case *DeleteObject:
-		id, name, _ := strings.Cut(b.Object, "/")
-		if kind, ok := policy.FindObjectKind(id); ok {
-			id = kind.ID // "safety-rule", as in the entry's edits
-		}
-		return id + "/" + name
-	case *StartDrill:
-		return "drill-plan/" + b.Plan
-	case *StartOutage:
-		return drill.Abridge(b.Targets)
-	case *StartFailover:
-		return "drill-plan/" + b.Plan
-	case *RetryStep:
-		return "drill/" + b.ID
-	case *SkipStep:
-		return "drill/" + b.ID
-	case *JudgeDrill:
-		return "drill/" + b.ID
-	case *StepDrill:
-		return "drill/" + b.ID
-	case *SettleDrill:
-		return "drill/" + b.ID
-	case *ApproveDrill:
-		return "drill/" + b.ID
-	case *AbortDrill:
-		return "drill/" + b.ID
-	case *Restore:
-		return "backup/" + b.Of
-	}
-
-	return ""
-}
+func subject(b Body) string { return kindOf(b).subject(b) }
 
 // NonConfigEdits returns the differences between two states outside the configuration document and the zones, such as controls,
 // tokens, users and secrets. It is used to preview a restore.

@@ -87,7 +87,7 @@ func TestEveryRevisionCanBeReached(t *testing.T) {
 			if cl.s.Revision != before.Revision && (newest.Revision != cl.s.Revision || newest.Index != cl.s.Index || newest.Actor != c.Actor || newest.Reason != c.Reason) {
 				t.Fatalf("%s made revision %d, and the newest entry is %+v", KindOf(c.Body), cl.s.Revision, newest)
 			}
-			if o.Refused != nil && !o.Replayed && !unaudited[KindOf(c.Body)] && newest.Refused != o.Stored(cl.s.Feature).Refused.Error() && KindOf(c.Body) != "stage.commit" {
+			if o.Refused != nil && !o.Replayed && !kindOf(c.Body).has(unaudited) && newest.Refused != o.Stored(cl.s.Feature).Refused.Error() && KindOf(c.Body) != "stage.commit" {
 				t.Fatalf("%s is refused, %v, and the newest entry is %+v", KindOf(c.Body), o.Refused, newest)
 			}
 			at[cl.s.Revision] = configText(t, cl.s)

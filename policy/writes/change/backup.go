@@ -11,7 +11,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
@@ -325,12 +324,6 @@ func NewRestore(from *policy.State, h backup.Header) (Restore, error) {
 type NoteBackup struct {
 	Node string `json:"node"` // the label of the node that wrote it
 }
-
-// level returns the feature level that the change needs.
-func (NoteBackup) level() int { return feature.Grants }
-
-// subject returns the ID of the object that the change is about.
-func (b NoteBackup) subject() string { return "backup/" + b.Node }
 
 // apply only checks the feature level: the change exists for its audit entry.
 func (b NoteBackup) apply(tx *txn) error { return CheckFeatureLevel(tx.State, b) }

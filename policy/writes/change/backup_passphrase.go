@@ -6,7 +6,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/writes/backup"
 )
 
@@ -15,8 +14,6 @@ type PutPassphrase struct {
 	Sealed     []byte `json:"sealed"`
 	Generation int    `json:"generation,omitempty"` // how many rekeys had ended when it was sealed
 }
-
-func (PutPassphrase) level() int { return feature.AgentTokens }
 
 func (b PutPassphrase) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {

@@ -31,10 +31,12 @@ type Part struct {
 	Body    Body
 }
 
-// batchable lists the kinds of change that a batch can hold: operators' changes that carry no credential.
-var batchable = map[string]bool{
-	"zone.put": true, "zone.delete": true, "zone.edit": true, "config.put": true, "control.put": true, "control.delete": true,
-	"object.put": true, "object.delete": true, "endpoint.put": true, "endpoint.delete": true,
+// level returns the highest feature level that a part needs.
+func (b Batch) level() (level int) {
+	for _, part := range b.Parts {
+		level = max(level, requiredLevel(part.Body))
+	}
+	return level
 }
 
 func (b Batch) apply(tx *txn) error {
@@ -71,7 +73,7 @@ func (b Batch) apply(tx *txn) error {
 		part := *tx
 		part.change, part.outcome = &c, &policy.Outcome{}
 		part.sketching = sketchParts
-		if !batchable[KindOf(p.Body)] {
+		if !kindOf(p.Body).has(batchable) {
 			return partError(i, len(b.Parts), p.Body, apierr.Errorf(apierr.Invalid, "this change cannot be part of a batch; send it in a request of its own"))
 		}
 		if err := part.applyScoped(p.Body); err != nil {

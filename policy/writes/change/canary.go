@@ -30,6 +30,15 @@ type EndCanary struct {
 	Passed  bool   `json:"passed,omitempty"` // the canary ran its full time, and the draft is held
 }
 
+// level returns the feature level that the change needs.
+func (b StartCanary) level() int {
+	level := feature.Review
+	for _, text := range b.AbortWhen {
+		level = max(level, policy.ConditionFeature(text))
+	}
+	return level
+}
+
 func (b StartCanary) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err

@@ -65,12 +65,6 @@ type AdmitMember struct {
 	Zone    dnszone.Name `json:"zone"`
 }
 
-// level returns the feature level that the change needs.
-func (AdmitMember) level() int { return feature.Grants }
-
-// subject returns the ID of the object that the change is about.
-func (b AdmitMember) subject() string { return secondaryPrefix + b.Zone.String() }
-
 func (b AdmitMember) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err

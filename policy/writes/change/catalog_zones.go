@@ -166,12 +166,6 @@ type ApproveCatalog struct {
 	Keep    bool         `json:"keep,omitempty"` // they become ordinary zones instead of being deleted
 }
 
-// level returns the feature level that the change needs.
-func (ApproveCatalog) level() int { return feature.Zones }
-
-// subject returns the ID of the object that the change is about.
-func (b ApproveCatalog) subject() string { return secondaryPrefix + b.Catalog.String() }
-
 func (b ApproveCatalog) apply(tx *txn) error {
 	catalog, ok := tx.Fetched.Get(b.Catalog.Key())
 	switch {

@@ -3,7 +3,6 @@ package change
 import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // RecordWeights updates the weights of clients that safety rules read. Only the leader proposes it.
@@ -11,9 +10,6 @@ type RecordWeights struct {
 	Put    []policy.ClientWeights `json:"put,omitempty"`
 	Delete []string               `json:"delete,omitempty"` // keys
 }
-
-// level returns the feature level that the change needs.
-func (RecordWeights) level() int { return feature.Forecasts }
 
 func (b RecordWeights) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {

@@ -63,17 +63,36 @@ func (b RaiseFeature) apply(tx *txn) error {
 
 // Upgrade returns the change that raises the feature level to this version's highest, or an error naming the members
 // that do not support it.
-func Upgrade(f policy.FeatureStatus) (*RaiseFeature, error) {
+func Upgrade(f policy.FeatureStatus) (RaiseFeature, error) {
 	if len(f.Behind) > 0 {
-		return nil, apierr.Errorf(apierr.Conflict, "the new features (feature level %d) cannot be switched on until every member supports them, and these members run an older version or have only just restarted: %s; upgrade them, or run meridian cluster remove for any that is gone for good", feature.Latest, strings.Join(f.Behind, ", "))
+		return RaiseFeature{}, apierr.Errorf(apierr.Conflict, "the new features (feature level %d) cannot be switched on until every member supports them, and these members run an older version or have only just restarted: %s; upgrade them, or run meridian cluster remove for any that is gone for good", feature.Latest, strings.Join(f.Behind, ", "))
 	}
-	return &RaiseFeature{Level: feature.Latest}, nil
+	return RaiseFeature{Level: feature.Latest}, nil
 }
 
 // PutMember records a member when it joins, and when its own settings change.
 type PutMember struct {
 	policy.Member
 	Proof *JoinProof `json:"proof,omitempty"` // when it joins, from feature.MemberKeys
+}
+
+// level returns the feature level that the member's settings need.
+func (b PutMember) level() int {
+	switch {
+	case b.Edge:
+		return feature.Edges
+	case b.Witness:
+		return feature.Witnesses
+	case b.Memory != 0:
+		return feature.Memory
+	case b.DNSAddress != "":
+		return feature.Islands
+	case b.Absent:
+		return feature.Restore
+	case b.Agent || b.Budget != 0:
+		return feature.Health
+	}
+	return 0
 }
 
 func (b PutMember) apply(tx *txn) error {

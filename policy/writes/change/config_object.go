@@ -56,6 +56,15 @@ func (b PutObject) level() int {
 	return feature.Review
 }
 
+// subject returns the ID of the object, if there is exactly one.
+func (b PutObject) subject() string {
+	kind, name, err := soleObject(&b.Config)
+	if err != nil {
+		return ""
+	}
+	return kind.ID + "/" + name
+}
+
 func (b PutObject) apply(tx *txn) error {
 	kind, name, err := soleObject(&b.Config)
 	if err != nil {
@@ -114,6 +123,15 @@ func (tx *txn) relativizeProblems(kind policy.ObjectKind, name string, err error
 
 // level returns the feature level that the change needs.
 func (b DeleteObject) level() int { return max(feature.Review, b.minLevel()) }
+
+// subject returns the ID of the object.
+func (b DeleteObject) subject() string {
+	id, name, _ := strings.Cut(b.Object, "/")
+	if kind, ok := policy.FindObjectKind(id); ok {
+		id = kind.ID // "safety-rule", as in the entry's edits
+	}
+	return id + "/" + name
+}
 
 func (b DeleteObject) apply(tx *txn) error {
 	id, name, _ := strings.Cut(b.Object, "/")

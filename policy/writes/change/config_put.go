@@ -39,6 +39,9 @@ func checkDeleteLimit(gone, n int, what string, force bool) error {
 	return nil
 }
 
+// level returns the feature level that the change needs.
+func (b PutConfig) level() int { return max(b.Config.Feature(), b.minLevel()) }
+
 func (b PutConfig) apply(tx *txn) error {
 	if err := tx.checkIfMatch("the configuration", tx.base.ConfigRevision); err != nil {
 		return err

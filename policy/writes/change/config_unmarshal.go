@@ -7,7 +7,7 @@ import (
 )
 
 // unmarshalBody is like json.Unmarshal, with a fast path for PutConfig. Its errors are those of json.Unmarshal.
-func unmarshalBody(data []byte, into Body) error {
+func unmarshalBody(data []byte, into any) error {
 	if put, ok := into.(*PutConfig); ok && put.unmarshalFast(data) {
 		return nil
 	}

@@ -44,8 +44,8 @@ type PutControl struct {
 	Reboot bool `json:"reboot,omitempty"`
 }
 
-// requiredLevel returns the feature level that the control needs.
-func (b *PutControl) requiredLevel() int {
+// level returns the feature level that the control needs.
+func (b PutControl) level() int {
 	level := policy.TargetFeature(b.Target)
 	switch {
 	case b.Reboot:
@@ -80,6 +80,14 @@ func (tx *txn) dropRefused(c policy.Control) {
 
 // controlActions lists the valid actions of a control.
 var controlActions = []policy.Action{policy.Drain, policy.ForceUp, policy.ForceDown, policy.Share}
+
+// scopes returns the IDs of the objects in the control's target.
+func (b PutControl) scopes(s, _ *policy.State) []string {
+	if isUnknownForm(s, b.Target) {
+		return []string{b.Target}
+	}
+	return s.ObjectsInTarget(b.Target)
+}
 
 func (b PutControl) apply(tx *txn) error {
 	if err := b.validate(tx.change.Reason); err != nil {
@@ -389,6 +397,29 @@ func (tx *txn) labelTargets() (list []string) {
 type DeleteControl struct {
 	ID   string         `json:"id"`
 	Over units.Duration `json:"over,omitempty"` // from feature.Drill; 0 means at once
+}
+
+// level returns the feature level that the change needs.
+func (b DeleteControl) level() int {
+	if b.Over != 0 {
+		return feature.Drill
+	}
+	return 0
+}
+
+// scopes returns the IDs of the objects that the control covers, or of the endpoints that it waits for.
+func (b DeleteControl) scopes(s, _ *policy.State) []string {
+	c, ok := s.Controls.Get(b.ID)
+	if d, _ := s.EmptiedDrains.Get(b.ID); !ok && d.AwaitsMachine() {
+		return boundEndpoints(d.Ended.Binding)
+	}
+	if !ok { // nothing changes
+		return nil
+	}
+	if c.Binding != nil && c.Binding.GoneAt != 0 {
+		return boundEndpoints(c.Binding)
+	}
+	return s.ObjectsInControl(&c)
 }
 
 func (b DeleteControl) apply(tx *txn) error {

@@ -22,9 +22,6 @@ type EndDrains struct {
 	Drains map[string]uint64 `json:"drains"`
 }
 
-// level returns the feature level that the change needs.
-func (EndDrains) level() int { return feature.Endpoints }
-
 func (b EndDrains) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err

@@ -144,7 +144,7 @@ func TestControlsRefused(t *testing.T) {
 func TestControlLevels(t *testing.T) {
 	for level, list := range map[int][]Body{
 		0: {PutControl{Target: "region/us", Action: policy.Drain}, DeleteControl{ID: "c1"}},
-		feature.Drill: {PutControl{Target: "label/a=b", Action: policy.Drain}, PutControl{Target: "service/x", Action: policy.Drain}, &PutControl{Target: "region/us", Action: policy.ForceUp},
+		feature.Drill: {PutControl{Target: "label/a=b", Action: policy.Drain}, PutControl{Target: "service/x", Action: policy.Drain}, PutControl{Target: "region/us", Action: policy.ForceUp},
 			PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{}}, DeleteControl{ID: "c1", Over: 1}, StartCanary{AbortWhen: []string{"load:pool/us>90"}}},
 	} {
 		for _, b := range list {

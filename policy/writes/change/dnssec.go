@@ -72,45 +72,6 @@ func (b SignZone) level() int {
 	return feature.Zones
 }
 
-// level returns the feature level that the change needs.
-func (RollKeys) level() int { return feature.Zones }
-
-// level returns the feature level that the change needs.
-func (EditForeignKeys) level() int { return feature.Zones }
-
-// level returns the feature level that the change needs.
-func (UnsignZone) level() int { return feature.Zones }
-
-// level returns the feature level that the change needs.
-func (NoteKeyExport) level() int { return feature.Guards }
-
-// level returns the feature level that the change needs.
-func (OverrideSigningWait) level() int { return feature.Moves }
-
-// level returns the feature level that the change needs.
-func (StepSignings) level() int { return feature.Zones }
-
-// subject returns the ID of the object that the change is about.
-func (b SignZone) subject() string { return "zone/" + b.Policy.Name.String() }
-
-// subject returns the ID of the object that the change is about.
-func (b RollKeys) subject() string { return "zone/" + b.Zone.String() }
-
-// subject returns the ID of the object that the change is about.
-func (b EditForeignKeys) subject() string { return "zone/" + b.Zone.String() }
-
-// subject returns the ID of the object that the change is about.
-func (b NoteKeyExport) subject() string { return "zone/" + b.Zone.String() }
-
-// subject returns the ID of the object that the change is about.
-func (b OverrideSigningWait) subject() string { return "zone/" + b.Zone.String() }
-
-// subject returns the ID of the object that the change is about.
-func (b UnsignZone) subject() string { return "zone/" + b.Zone.String() }
-
-// signingScopeRule is the scope rule of a change to one zone's signing.
-func signingScopeRule(_, _ *policy.State, b Body) []string { return []string{subject(b)} }
-
 func (b SignZone) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err

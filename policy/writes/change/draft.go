@@ -14,9 +14,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
 
-// draftable lists the kinds of change that a draft can hold.
-var draftable = map[string]bool{"batch": true, "revision.rollback": true, "dnssec.roll": true, "dnssec.unsign": true}
-
 // isDNSSECDraft reports whether a draft's body is a key rollover or an unsigning.
 func isDNSSECDraft(body []byte) bool {
 	e, err := parseEnvelope(body)
@@ -81,6 +78,14 @@ func (b PutDraft) level() int {
 		return feature.Guards
 	}
 	return feature.Review
+}
+
+// subject returns the ID of the draft, unless it is new.
+func (b PutDraft) subject() string {
+	if b.ID == "" {
+		return ""
+	}
+	return "draft/" + b.ID
 }
 
 func (b PutDraft) apply(tx *txn) error {

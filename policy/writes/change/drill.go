@@ -300,8 +300,6 @@ func (b SettleDrill) apply(tx *txn) error {
 	return tx.applyDrillTransition(r, m)
 }
 
-func (JudgeDrill) level() int { return feature.Outages }
-
 func (b JudgeDrill) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err

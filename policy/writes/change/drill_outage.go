@@ -5,7 +5,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/writes/drill"
@@ -18,8 +17,6 @@ type StartOutage struct {
 	Hold     units.Duration `json:"hold,omitempty"`
 	Practice bool           `json:"practice,omitempty"`
 }
-
-func (StartOutage) level() int { return feature.Outages }
 
 // Plan returns the plan that the change would run in s, or why it is refused.
 func (b StartOutage) Plan(s *policy.State) (policy.DrillPlan, error) {
@@ -49,8 +46,6 @@ type DetectOutage struct {
 	ID        string   `json:"id"`
 	Endpoints []string `json:"endpoints"`
 }
-
-func (DetectOutage) level() int { return feature.Outages }
 
 func (b DetectOutage) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {

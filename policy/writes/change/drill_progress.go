@@ -2,7 +2,6 @@ package change
 
 import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/writes/drill"
 )
 
@@ -19,10 +18,6 @@ type NoteProgress struct {
 	Code     int    `json:"code,omitempty"`
 	NoEffect bool   `json:"noEffect,omitempty"`
 }
-
-func (NoteProgress) level() int { return feature.RealRuns }
-
-func (b NoteProgress) subject() string { return "drill/" + b.ID }
 
 func (b NoteProgress) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {

@@ -9,7 +9,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
@@ -102,9 +101,6 @@ const (
 // short for that on a busy cluster.
 func recordUpdateAnswer(s *policy.State, body Body, o policy.Outcome) {
 	b, ok := body.(UpdateZone)
-	if decoded, is := body.(*UpdateZone); is {
-		b, ok = *decoded, true
-	}
 	if !ok || s.Updates.Has(b.ID) {
 		return
 	}
@@ -123,12 +119,6 @@ func recordUpdateAnswer(s *policy.State, body Body, o policy.Outcome) {
 	}
 	s.Updates.Set(b.ID, AnswerTo(o))
 }
-
-// level returns the feature level that the change needs.
-func (UpdateZone) level() int { return feature.Zones }
-
-// subject returns the ID of the object that the change is about.
-func (b UpdateZone) subject() string { return "zone/" + b.Zone.String() }
 
 func (b UpdateZone) apply(tx *txn) error {
 	if first, replayed := tx.Updates.Get(b.ID); replayed {

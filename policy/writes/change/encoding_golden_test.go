@@ -92,133 +92,133 @@ func sampleChanges(t testingT) []Change {
 	}
 
 	return []Change{
-		with(&InitCluster{policy.Cluster{ID: "c1", CA: []byte{1, 2}, CAKey: []byte{3}, JoinKeys: map[string][]byte{"b": {4}, "a": {5}}}, member, policy.Token{ID: "t", Hash: []byte{6}, Role: "admin"}, 1}),
-		with(&RaiseFeature{1}),
-		with(&PutMember{Member: member}),
-		with(&DeleteMember{"6f1c"}),
-		with(&PutMemberKey{ID: "6f1c", Proven: []byte{1}, Public: []byte{2}, Holds: "ab", Uses: "cd"}),
-		with(&StartRekey{Members: []string{"6f1c"}, Token: adminToken("t2", "bootstrap")}),
-		with(&StepRekey{Generation: 1, To: policy.RekeySwitch, CA: []byte{1}, CAKey: []byte{2}, OldKey: []byte{3}}),
-		with(&ResealValues{Values: map[string][]byte{"ab": {1}}}),
-		with(&RecoverCluster{Member: member}),
-		with(&PutZone{zone(t, "example.com", "www.example.com A", `a\.b.example.com TXT`, "*.example.com AAAA")}),
-		with(&DeleteZone{name(`\000.example.com`)}),
-		with(&RecordFetches{[]Fetch{{name("example.org"), 7, true, "why", false, &policy.CompletedTransfer{SOATimers: dnszone.SOATimers{Serial: 1, Refresh: 2, Retry: 3, Expire: 5}, Primary: "192.0.2.1:53", Incremental: true, SignaturesExpire: 9},
+		with(InitCluster{policy.Cluster{ID: "c1", CA: []byte{1, 2}, CAKey: []byte{3}, JoinKeys: map[string][]byte{"b": {4}, "a": {5}}}, member, policy.Token{ID: "t", Hash: []byte{6}, Role: "admin"}, 1}),
+		with(RaiseFeature{1}),
+		with(PutMember{Member: member}),
+		with(DeleteMember{"6f1c"}),
+		with(PutMemberKey{ID: "6f1c", Proven: []byte{1}, Public: []byte{2}, Holds: "ab", Uses: "cd"}),
+		with(StartRekey{Members: []string{"6f1c"}, Token: adminToken("t2", "bootstrap")}),
+		with(StepRekey{Generation: 1, To: policy.RekeySwitch, CA: []byte{1}, CAKey: []byte{2}, OldKey: []byte{3}}),
+		with(ResealValues{Values: map[string][]byte{"ab": {1}}}),
+		with(RecoverCluster{Member: member}),
+		with(PutZone{zone(t, "example.com", "www.example.com A", `a\.b.example.com TXT`, "*.example.com AAAA")}),
+		with(DeleteZone{name(`\000.example.com`)}),
+		with(RecordFetches{[]Fetch{{name("example.org"), 7, true, "why", false, &policy.CompletedTransfer{SOATimers: dnszone.SOATimers{Serial: 1, Refresh: 2, Retry: 3, Expire: 5}, Primary: "192.0.2.1:53", Incremental: true, SignaturesExpire: 9},
 			[]byte{0, 1}, true, true, 1 << 63, []CatalogMember{{name("a.example"), "m1", name("catalog.example")}}, []dnszone.Name{name("b.example")}}}}),
-		with(&RefreshZone{name("example.org"), true}),
-		with(&RemoveSecondary{name("example.org")}),
-		with(&ApproveCatalog{name("catalog.example"), 7, true}),
-		with(&EditZone{name("example.com"), []Prerequisite{{RRsetExists, name("static.example.com"), dnszone.TypeA, nil}, {RRsetEquals, name("static.example.com"), dnszone.TypeA, [][]byte{{192, 0, 2, 99}}},
+		with(RefreshZone{name("example.org"), true}),
+		with(RemoveSecondary{name("example.org")}),
+		with(ApproveCatalog{name("catalog.example"), 7, true}),
+		with(EditZone{name("example.com"), []Prerequisite{{RRsetExists, name("static.example.com"), dnszone.TypeA, nil}, {RRsetEquals, name("static.example.com"), dnszone.TypeA, [][]byte{{192, 0, 2, 99}}},
 			{RRsetAbsent, name("example.com"), dnszone.TypeMX, nil}, {NameInUse, name("example.com"), 0, nil}, {NameNotInUse, name(`\000.example.com`), 0, nil}},
 			[]Update{{Add, name("*.example.com"), dnszone.TypeTXT, 60, [][]byte{{0}, []byte("\x01x")}}, {Replace, name("static.example.com"), dnszone.TypeA, dnszone.MaxTTL, [][]byte{{192, 0, 2, 98}}},
 				{DeleteRRset, name("example.com"), 257, 0, nil}, {DeleteName, name("gone.example.com"), 0, 0, nil}, {DeleteRecords, name("static.example.com"), dnszone.TypeA, 0, [][]byte{{192, 0, 2, 97}}}}}),
-		with(&PutConfig{Config: conf, Merge: true, Force: true}),
-		with(&PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: units.Duration(2 * time.Hour)}),
-		with(&DeleteControl{ID: "c17"}),
-		{Body: &ExpireControls{}},
-		with(&RecordVerdicts{[]policy.VerdictChange{edge}}),
-		with(&AdoptPromotions{[]policy.Promotion{{Pool: "db", Endpoint: "b", Standing: policy.ReplicationStatus{Role: "primary"}, Replaces: 7}}, []policy.VerdictChange{edge}}),
-		with(&PutSecret{secrets.Secret{Name: "token", Sealed: []byte{0, 255}}}),
-		with(&DeleteSecret{"token"}),
-		with(&StageChunk{ID: "s-1", Seq: 300, Data: []byte{0, 1, 2}}),
-		with(&CommitStaged{"s-1", bytes.Repeat([]byte{7}, 32), 301}),
-		with(&RollCookies{policy.CookieLearn, policy.CookieKey{ID: "5c0a", Sealed: []byte{8, 0}}, "", 1_750_000_000_000_000_001}),
-		with(&PutLatency{[]Measurement{{"192.0.2.0/24", "us", 12.5, 0}, {"country/DE", "eu", 0.25, 7}, {"asn/64500", "", 0, 0}}, units.Duration(time.Hour)}),
-		with(&PutLoad{[]TargetLoad{{"pool/us", ptr(850.0), units.Duration(time.Minute)}, {"service/www.example.com", ptr(0.0), 0}}}),
-		{Body: &ExpireMeasured{}},
-		with(&RememberLogs{[]feed.Source{{Target: "192.0.2.1", Log: "web1:access.log"}}}),
-		with(&ForgetSource{"load/region/us"}),
-		with(&RetractLoad{"region/us", 5000}),
-		with(&RecordBeacons{[]Measurement{{"192.0.2.0/24", "us", 12.5, 3}}}),
-		with(&StepShedding{[]policy.Shedding{sampleShedding}, []string{"region/eu"}}),
-		with(&ResumeEndpoint{"endpoint/us/a"}),
-		with(&PutSignal{"billing-ok", policy.Down, units.Duration(5 * time.Minute)}),
-		with(&DeleteSignal{"billing-ok"}),
-		with(&SignZone{fullSigningPolicy(), zoneKeys(1), true}),
-		with(&RollKeys{name("example.com"), rollover.Request{Role: zonesign.KeyKSK, Algorithm: 15, Emergency: true}, zoneKeys(2), nil}),
-		with(&OverrideSigningWait{name("example.com")}),
-		with(&NoteKeyExport{name("example.com")}),
-		with(&NoteBackup{"ns1"}),
-		with(&NoteStepDown{"ns2"}),
-		with(&ConfirmStopped{[]StoppedNode{{"6f1c", "ns3", 17}}}),
-		with(&ReportShutdown{"6f1c", sampleShutdown}),
-		with(&EndStop{"6f1c", 17}),
-		with(&TouchToken{"0a1b2c3d"}),
-		with(&RecordEntryPoints{map[string]policy.EntryPoint{wwwHost: leadsElsewhere}, []string{"zone/example.org"}}),
-		with(&DismissBypass{"www.example.org"}),
-		with(&ResumeSchedules{}),
-		with(&PutPassphrase{Sealed: []byte{1, 2}, Generation: 3}),
-		with(&KeepAddress{"192.0.2.53"}),
-		with(&NoteTrial{}),
-		with(&StartOutage{[]string{"region/us"}, units.Duration(time.Minute), units.Duration(time.Second), true}),
-		with(&DetectOutage{"d17", []string{"endpoint/us/a"}}),
-		with(&NoteProgress{ID: "d17", Step: 2, Retries: 1, Problem: "the receiver returned 503", Code: 503}),
-		with(&JudgeDrill{"d17", []policy.DrillCheck{{Name: "overload", Result: policy.CheckFail, Text: "pool/eu is overloaded"}}}),
-		with(&AdmitMember{name("catalog.example"), name("shop.example.com")}),
-		with(&BindSecret{"token", &secrets.Binding{Uses: []string{"probe"}, Destinations: []string{"192.0.2.0/24"}}}),
-		with(&EditForeignKeys{name("example.com"), foreignKey(3), foreignKey(4)}),
-		with(&UnsignZone{name("example.com"), true}),
-		with(&StepSignings{[]ZoneFindings{{name("example.com"), rollover.Findings{Changed: 7, Served: true, Behind: []string{"node ns2"}, LargestTTL: 300, Parent: parentWith("example.com", 1)}, zoneKeys(2)}}}),
-		with(&PutToken{policy.Token{ID: "0a1b2c3d", Name: "ci", Hash: bytes.Repeat([]byte{9}, 32), Role: policy.RoleNode, CreatedBy: "testtoke"}, units.Duration(time.Hour), []byte{1, 2}}),
-		with(&DeleteToken{"0a1b2c3d"}),
-		with(&PutTSIGKey{tsigkey.Key{Name: name("acme"), Algorithm: "hmac-sha256", Sealed: []byte{1}, Rate: 60, Grants: []tsigkey.Grant{{Match: tsigkey.GrantSubtree, Name: name("example.com"), Types: []uint16{16}}}}}),
-		with(&EditTSIGKey{name("acme"), &[]tsigkey.Grant{}, new(10), new(true), []byte{2}, true}),
-		with(&DeleteTSIGKey{name("acme")}),
-		with(&UpdateZone{"01", 1_900_000_000, name("acme"), name("example.com"), []UpdateRecord{{name("example.com"), classAny, 6, 0, nil}}, []UpdateRecord{{name("a.example.com"), classIN, 1, 60, []byte{192, 0, 2, 1}}}}),
-		with(&ClaimCertificate{"c1", "https://ca.example/dir", []string{"example.com"}, "ns1", 1, []byte{1}, []policy.CertificateChallenge{{Name: name("_acme-challenge.example.com"), Text: "x"}}}),
-		with(&FinishCertificate{ID: "c1", Holder: "ns1", Chain: [][]byte{{1}}, Sealed: []byte{2}, Expires: 3}),
-		with(&Rollback{17, true}),
-		with(&PutObject{Config: policy.Config{Pools: conf.Pools[:1]}, Force: true}),
-		with(&DeleteObject{Object: "pool/us", Force: true}),
-		with(&PutUser{policy.User{Name: "anna", Password: []byte{1, 0}, Role: policy.RoleEditor, Scopes: policy.Scopes{"zone/example.com"}, Disabled: true}}),
-		with(&UpdateUser{"anna", policy.RoleOperator, policy.Scopes{"pool/us"}, ptr(false), []byte{2, 0}, "5e55"}),
-		with(&DeleteUser{"anna"}),
-		with(&PutSession{policy.Session{ID: "5e55", User: "anna", Token: "0a1b2c3d", Subject: "anna@example.com", Role: policy.RoleEditor, Scopes: policy.Scopes{"zone/*"}}}),
-		with(&TouchSessions{[]string{"5e55", "5e56"}}),
-		with(&DeleteSession{"5e55"}),
-		with(&CopySession{"5e55", "5e56"}),
-		with(&EndAccess{"user/anna", true, true}),
-		with(&PutOIDC{&policy.OIDC{Issuer: "https://id.example.com", ClientID: "meridian", ClientSecret: &secrets.Ref{Secret: "oidc"}, RedirectURL: "https://gtm.example.com/api/v1/auth/oidc/callback",
+		with(PutConfig{Config: conf, Merge: true, Force: true}),
+		with(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: units.Duration(2 * time.Hour)}),
+		with(DeleteControl{ID: "c17"}),
+		{Body: ExpireControls{}},
+		with(RecordVerdicts{[]policy.VerdictChange{edge}}),
+		with(AdoptPromotions{[]policy.Promotion{{Pool: "db", Endpoint: "b", Standing: policy.ReplicationStatus{Role: "primary"}, Replaces: 7}}, []policy.VerdictChange{edge}}),
+		with(PutSecret{secrets.Secret{Name: "token", Sealed: []byte{0, 255}}}),
+		with(DeleteSecret{"token"}),
+		with(StageChunk{ID: "s-1", Seq: 300, Data: []byte{0, 1, 2}}),
+		with(CommitStaged{"s-1", bytes.Repeat([]byte{7}, 32), 301}),
+		with(RollCookies{policy.CookieLearn, policy.CookieKey{ID: "5c0a", Sealed: []byte{8, 0}}, "", 1_750_000_000_000_000_001}),
+		with(PutLatency{[]Measurement{{"192.0.2.0/24", "us", 12.5, 0}, {"country/DE", "eu", 0.25, 7}, {"asn/64500", "", 0, 0}}, units.Duration(time.Hour)}),
+		with(PutLoad{[]TargetLoad{{"pool/us", ptr(850.0), units.Duration(time.Minute)}, {"service/www.example.com", ptr(0.0), 0}}}),
+		{Body: ExpireMeasured{}},
+		with(RememberLogs{[]feed.Source{{Target: "192.0.2.1", Log: "web1:access.log"}}}),
+		with(ForgetSource{"load/region/us"}),
+		with(RetractLoad{"region/us", 5000}),
+		with(RecordBeacons{[]Measurement{{"192.0.2.0/24", "us", 12.5, 3}}}),
+		with(StepShedding{[]policy.Shedding{sampleShedding}, []string{"region/eu"}}),
+		with(ResumeEndpoint{"endpoint/us/a"}),
+		with(PutSignal{"billing-ok", policy.Down, units.Duration(5 * time.Minute)}),
+		with(DeleteSignal{"billing-ok"}),
+		with(SignZone{fullSigningPolicy(), zoneKeys(1), true}),
+		with(RollKeys{name("example.com"), rollover.Request{Role: zonesign.KeyKSK, Algorithm: 15, Emergency: true}, zoneKeys(2), nil}),
+		with(OverrideSigningWait{name("example.com")}),
+		with(NoteKeyExport{name("example.com")}),
+		with(NoteBackup{"ns1"}),
+		with(NoteStepDown{"ns2"}),
+		with(ConfirmStopped{[]StoppedNode{{"6f1c", "ns3", 17}}}),
+		with(ReportShutdown{"6f1c", sampleShutdown}),
+		with(EndStop{"6f1c", 17}),
+		with(TouchToken{"0a1b2c3d"}),
+		with(RecordEntryPoints{map[string]policy.EntryPoint{wwwHost: leadsElsewhere}, []string{"zone/example.org"}}),
+		with(DismissBypass{"www.example.org"}),
+		with(ResumeSchedules{}),
+		with(PutPassphrase{Sealed: []byte{1, 2}, Generation: 3}),
+		with(KeepAddress{"192.0.2.53"}),
+		with(NoteTrial{}),
+		with(StartOutage{[]string{"region/us"}, units.Duration(time.Minute), units.Duration(time.Second), true}),
+		with(DetectOutage{"d17", []string{"endpoint/us/a"}}),
+		with(NoteProgress{ID: "d17", Step: 2, Retries: 1, Problem: "the receiver returned 503", Code: 503}),
+		with(JudgeDrill{"d17", []policy.DrillCheck{{Name: "overload", Result: policy.CheckFail, Text: "pool/eu is overloaded"}}}),
+		with(AdmitMember{name("catalog.example"), name("shop.example.com")}),
+		with(BindSecret{"token", &secrets.Binding{Uses: []string{"probe"}, Destinations: []string{"192.0.2.0/24"}}}),
+		with(EditForeignKeys{name("example.com"), foreignKey(3), foreignKey(4)}),
+		with(UnsignZone{name("example.com"), true}),
+		with(StepSignings{[]ZoneFindings{{name("example.com"), rollover.Findings{Changed: 7, Served: true, Behind: []string{"node ns2"}, LargestTTL: 300, Parent: parentWith("example.com", 1)}, zoneKeys(2)}}}),
+		with(PutToken{policy.Token{ID: "0a1b2c3d", Name: "ci", Hash: bytes.Repeat([]byte{9}, 32), Role: policy.RoleNode, CreatedBy: "testtoke"}, units.Duration(time.Hour), []byte{1, 2}}),
+		with(DeleteToken{"0a1b2c3d"}),
+		with(PutTSIGKey{tsigkey.Key{Name: name("acme"), Algorithm: "hmac-sha256", Sealed: []byte{1}, Rate: 60, Grants: []tsigkey.Grant{{Match: tsigkey.GrantSubtree, Name: name("example.com"), Types: []uint16{16}}}}}),
+		with(EditTSIGKey{name("acme"), &[]tsigkey.Grant{}, new(10), new(true), []byte{2}, true}),
+		with(DeleteTSIGKey{name("acme")}),
+		with(UpdateZone{"01", 1_900_000_000, name("acme"), name("example.com"), []UpdateRecord{{name("example.com"), classAny, 6, 0, nil}}, []UpdateRecord{{name("a.example.com"), classIN, 1, 60, []byte{192, 0, 2, 1}}}}),
+		with(ClaimCertificate{"c1", "https://ca.example/dir", []string{"example.com"}, "ns1", 1, []byte{1}, []policy.CertificateChallenge{{Name: name("_acme-challenge.example.com"), Text: "x"}}}),
+		with(FinishCertificate{ID: "c1", Holder: "ns1", Chain: [][]byte{{1}}, Sealed: []byte{2}, Expires: 3}),
+		with(Rollback{17, true}),
+		with(PutObject{Config: policy.Config{Pools: conf.Pools[:1]}, Force: true}),
+		with(DeleteObject{Object: "pool/us", Force: true}),
+		with(PutUser{policy.User{Name: "anna", Password: []byte{1, 0}, Role: policy.RoleEditor, Scopes: policy.Scopes{"zone/example.com"}, Disabled: true}}),
+		with(UpdateUser{"anna", policy.RoleOperator, policy.Scopes{"pool/us"}, ptr(false), []byte{2, 0}, "5e55"}),
+		with(DeleteUser{"anna"}),
+		with(PutSession{policy.Session{ID: "5e55", User: "anna", Token: "0a1b2c3d", Subject: "anna@example.com", Role: policy.RoleEditor, Scopes: policy.Scopes{"zone/*"}}}),
+		with(TouchSessions{[]string{"5e55", "5e56"}}),
+		with(DeleteSession{"5e55"}),
+		with(CopySession{"5e55", "5e56"}),
+		with(EndAccess{"user/anna", true, true}),
+		with(PutOIDC{&policy.OIDC{Issuer: "https://id.example.com", ClientID: "meridian", ClientSecret: &secrets.Ref{Secret: "oidc"}, RedirectURL: "https://gtm.example.com/api/v1/auth/oidc/callback",
 			Scopes: []string{"openid"}, GroupsClaim: "roles", Domains: []string{"example.com"}, Roles: []policy.OIDCRole{{Group: "dns", Role: policy.RoleEditor, Limits: policy.Scopes{"zone/*"}}, {Email: "a@example.com", Role: policy.RoleAdmin}}}}),
-		with(&PutNotified{map[string]uint64{"ops": 17, "b": 3}}),
-		with(&PutReceiverFailure{"ops", "refused"}),
-		with(&PutDraft{"d17", "a title", []byte{1, 0, 255}}),
-		with(&ReviewDraft{"d17", true, "well"}),
-		with(&PublishDraft{"d17"}),
-		with(&CloseDraft{"d17"}),
-		with(&StartCanary{"d17", []string{"ns1"}, units.Duration(time.Minute), true, []string{"signal:slo"}}),
-		with(&EndCanary{"d17", "why", true}),
+		with(PutNotified{map[string]uint64{"ops": 17, "b": 3}}),
+		with(PutReceiverFailure{"ops", "refused"}),
+		with(PutDraft{"d17", "a title", []byte{1, 0, 255}}),
+		with(ReviewDraft{"d17", true, "well"}),
+		with(PublishDraft{"d17"}),
+		with(CloseDraft{"d17"}),
+		with(StartCanary{"d17", []string{"ns1"}, units.Duration(time.Minute), true, []string{"signal:slo"}}),
+		with(EndCanary{"d17", "why", true}),
 		func() Change {
-			c := with(&PutSwitch{"window", true})
+			c := with(PutSwitch{"window", true})
 			c.Override = []string{"keep"}
 			return c
 		}(),
-		with(&DeleteSwitch{"window"}),
-		with(&StartDrill{"weekly", true, 1_750_000_000_000_000_000}),
-		with(&StepDrill{"d17", 3}),
-		with(&SettleDrill{"d17", 2, []policy.DrillCheck{{Name: "capacity", Result: policy.CheckWarn, Text: "eu gets 12 % of all clients more"}}, 1_750_000_000_000_000_000, []string{"ns3"}, 503, "it answers 503", 0, false}),
-		with(&StartFailover{"leave-us"}),
-		with(&RetryStep{"d17", "out", true}),
-		with(&SkipStep{"d17", "scale"}),
-		with(&ApproveDrill{"d17"}),
-		with(&AbortDrill{"d17"}),
-		with(&NoteSchedules{[]string{"weekly"}}),
-		with(&PutReport{policy.EvacuationReport{ID: "d17", Kind: "drill", Title: "weekly", Drill: "d17", Plan: "weekly", Targets: []string{"region/us"}, Result: "done", RTO: units.Duration(90 * time.Second), Reached: units.Duration(31 * time.Second), Met: ptr(true),
+		with(DeleteSwitch{"window"}),
+		with(StartDrill{"weekly", true, 1_750_000_000_000_000_000}),
+		with(StepDrill{"d17", 3}),
+		with(SettleDrill{"d17", 2, []policy.DrillCheck{{Name: "capacity", Result: policy.CheckWarn, Text: "eu gets 12 % of all clients more"}}, 1_750_000_000_000_000_000, []string{"ns3"}, 503, "it answers 503", 0, false}),
+		with(StartFailover{"leave-us"}),
+		with(RetryStep{"d17", "out", true}),
+		with(SkipStep{"d17", "scale"}),
+		with(ApproveDrill{"d17"}),
+		with(AbortDrill{"d17"}),
+		with(NoteSchedules{[]string{"weekly"}}),
+		with(PutReport{policy.EvacuationReport{ID: "d17", Kind: "drill", Title: "weekly", Drill: "d17", Plan: "weekly", Targets: []string{"region/us"}, Result: "done", RTO: units.Duration(90 * time.Second), Reached: units.Duration(31 * time.Second), Met: ptr(true),
 			At:    policy.EvacuationTimes{First: 1, Decided: 2, Committed: 3, Published: 4, Closed: 5, Restored: 6, Recovered: 7, Ended: 8},
 			Nodes: []policy.EvacuationNode{{Node: "ns1", Reachable: true, Published: 4, MaxTTL: 30, Closes: 5, LastNamed: 6}}}}),
-		with(&Restore{"c1/17", true, true, true, 4711, []byte{0, 1, 2}, false}),
-		with(&PutIncidents{"ops", []string{"many", "pool/eu"}}),
-		with(&RaiseSerials{[]string{"www.example.com"}, true, 1_750_000_000}),
-		with(&RecordResolutions{[]policy.Resolution{{Name: name("db.example.net"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.7"), netip.MustParseAddr("2001:db8::7")}, TTL: 60,
+		with(Restore{"c1/17", true, true, true, 4711, []byte{0, 1, 2}, false}),
+		with(PutIncidents{"ops", []string{"many", "pool/eu"}}),
+		with(RaiseSerials{[]string{"www.example.com"}, true, 1_750_000_000}),
+		with(RecordResolutions{[]policy.Resolution{{Name: name("db.example.net"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.7"), netip.MustParseAddr("2001:db8::7")}, TTL: 60,
 			At: 1_750_000_000_000_000_000, Quick: 2, Failing: 1_750_000_000_000_000_001, Error: "2 of 3 vantages get no answer; ns1: NXDOMAIN"}}}),
-		with(&RecordWeights{[]policy.ClientWeights{{Key: "layout/1f", Layout: "1f", Source: "population", Volume: 1, Classes: []policy.ClassWeight{{Orders: [][]uint8{{1, 0}}, Share: 1}}}}, []string{"service/www.example.com"}}),
-		with(&PutEndpoint{Pool: "us", Endpoint: policy.Endpoint{Name: "c", Owner: ptr("terraform:us"), Address: netip.MustParseAddr("192.0.2.3")}, ReplaceRecords: true}),
-		with(&DeleteEndpoint{Pool: "us", Name: "a"}),
-		with(&ExpireEndpoint{Pool: "us", Name: "a", Down: 600e9}),
-		with(&EndDrains{Drains: map[string]uint64{"c17": 20}}),
-		with(&StepPrimaries{[]string{"db"}, "node/ns1/17"}),
-		with(&FailSwitchover{"db", "node/ns1/17", "the webhook answers 503"}),
-		with(&Batch{[]Part{{ptr(uint64(3)), "part", &DeleteZone{name("example.org")}}, {nil, "", &PutControl{Target: "region/us", Action: policy.Drain}}}}),
+		with(RecordWeights{[]policy.ClientWeights{{Key: "layout/1f", Layout: "1f", Source: "population", Volume: 1, Classes: []policy.ClassWeight{{Orders: [][]uint8{{1, 0}}, Share: 1}}}}, []string{"service/www.example.com"}}),
+		with(PutEndpoint{Pool: "us", Endpoint: policy.Endpoint{Name: "c", Owner: ptr("terraform:us"), Address: netip.MustParseAddr("192.0.2.3")}, ReplaceRecords: true}),
+		with(DeleteEndpoint{Pool: "us", Name: "a"}),
+		with(ExpireEndpoint{Pool: "us", Name: "a", Down: 600e9}),
+		with(EndDrains{Drains: map[string]uint64{"c17": 20}}),
+		with(StepPrimaries{[]string{"db"}, "node/ns1/17"}),
+		with(FailSwitchover{"db", "node/ns1/17", "the webhook answers 503"}),
+		with(Batch{[]Part{{ptr(uint64(3)), "part", DeleteZone{name("example.org")}}, {nil, "", PutControl{Target: "region/us", Action: policy.Drain}}}}),
 	}
 }
 
@@ -279,8 +279,8 @@ func TestGolden(t *testing.T) {
 			t.Fatalf("Decode(%s): %v", kind, err)
 		}
 
-		if z, ok := back.Body.(*PutZone); ok { // a tree is compared by content
-			want := c.Body.(*PutZone).Zone
+		if z, ok := back.Body.(PutZone); ok { // a tree is compared by content
+			want := c.Body.(PutZone).Zone
 			if z.Zone.Owners.Sum() != want.Owners.Sum() || z.Zone.Name != want.Name || z.Zone.Records != want.Records {
 				t.Errorf("%s: another zone came back", kind)
 			}
@@ -290,18 +290,9 @@ func TestGolden(t *testing.T) {
 		if !reflect.DeepEqual(back, c) {
 			t.Errorf("%s came back as\n%+v, not\n%+v", kind, back, c)
 		}
-
-		// A body given as a value has the same bytes.
-		if c.Body != nil {
-			value := reflect.ValueOf(c.Body).Elem().Interface().(Body)
-			c.Body = value
-			if again, err := Encode(c); err != nil || !bytes.Equal(again, b) {
-				t.Errorf("%s as a value has other bytes: %v", kind, err)
-			}
-		}
 	}
 
-	for _, k := range kinds {
+	for _, k := range kindsByName {
 		if !seen[k.name] {
 			t.Errorf("%s has no golden bytes", k.name)
 		}
@@ -328,7 +319,7 @@ func fullState(t testingT) *policy.State {
 		}
 		c.IfMatch, c.Request = nil, "r-"+KindOf(c.Body)
 		switch c.Body.(type) {
-		case *InitCluster, *RecoverCluster, *EditZone, *Batch, *DeleteMember, *DeleteZone, *DeleteControl, *DeleteSecret, *DeleteSignal, *CommitStaged, *PutConfig, *StageChunk, *ResumeEndpoint, *Restore:
+		case InitCluster, RecoverCluster, EditZone, Batch, DeleteMember, DeleteZone, DeleteControl, DeleteSecret, DeleteSignal, CommitStaged, PutConfig, StageChunk, ResumeEndpoint, Restore:
 		default:
 			cl.apply(c)
 		}
@@ -340,7 +331,7 @@ func fullState(t testingT) *policy.State {
 	cl.accept(StageChunk{"s-1", 0, []byte("abc")})
 
 	for _, c := range sampleChanges(t) {
-		if p, ok := c.Body.(*PutConfig); ok {
+		if p, ok := c.Body.(PutConfig); ok {
 			cl.accept(PutConfig{Config: p.Config, Merge: true, Force: true})
 		}
 	}
@@ -349,14 +340,14 @@ func fullState(t testingT) *policy.State {
 	cl.withSteeringLevel()
 	for _, c := range sampleChanges(t) {
 		switch c.Body.(type) {
-		case *PutLatency, *PutLoad:
+		case PutLatency, PutLoad:
 			cl.accept(c.Body)
 		}
 	}
 
 	cl.withLevel(feature.Health)
 	for _, c := range sampleChanges(t) {
-		if _, ok := c.Body.(*PutSignal); ok {
+		if _, ok := c.Body.(PutSignal); ok {
 			cl.accept(c.Body)
 		}
 	}

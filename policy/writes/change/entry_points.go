@@ -16,8 +16,6 @@ type RecordEntryPoints struct {
 	Unused []string                     `json:"unused,omitempty"` // the keys that no service has any more
 }
 
-func (RecordEntryPoints) level() int { return feature.Bypasses }
-
 func (b RecordEntryPoints) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
@@ -49,10 +47,6 @@ func (b RecordEntryPoints) apply(tx *txn) error {
 type DismissBypass struct {
 	Name string `json:"name"`
 }
-
-func (DismissBypass) level() int { return feature.Bypasses }
-
-func (b DismissBypass) subject() string { return "bypass/" + b.Name }
 
 func (b DismissBypass) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/writes/drill"
 )
 
@@ -29,10 +28,6 @@ type SkipStep struct {
 	ID   string `json:"id"`
 	Step string `json:"step,omitempty"` // may be empty if only one is paused
 }
-
-func (StartFailover) level() int { return feature.Failovers }
-func (RetryStep) level() int     { return feature.Failovers }
-func (SkipStep) level() int      { return feature.Failovers }
 
 func (b StartFailover) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {

@@ -8,7 +8,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/feed"
@@ -38,6 +37,18 @@ type Measurement struct {
 	Samples int     `json:"samples,omitempty"` // default 1
 }
 
+// scopes returns the IDs of the measured regions.
+func (b PutLatency) scopes(_, _ *policy.State) (list []string) {
+	for _, m := range b.Measurements {
+		if m.Region == "" { // this deletes the subject in every region
+			list = append(list, "latency/"+m.Subject)
+		} else {
+			list = append(list, "region/"+m.Region)
+		}
+	}
+	return list
+}
+
 func (b PutLatency) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
@@ -50,9 +61,6 @@ func (b PutLatency) apply(tx *txn) error {
 type RecordBeacons struct {
 	Measurements []Measurement `json:"measurements"`
 }
-
-// level returns the feature level that the change needs.
-func (RecordBeacons) level() int { return feature.Beacons }
 
 func (b RecordBeacons) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
@@ -164,6 +172,14 @@ type TargetLoad struct {
 	Target string         `json:"target"`
 	Value  *float64       `json:"value"`
 	MaxAge units.Duration `json:"maxAge,omitempty"` // default feed.DefaultLoadAge
+}
+
+// scopes returns the targets of the loads.
+func (b PutLoad) scopes(_, _ *policy.State) (list []string) {
+	for _, l := range b.Loads {
+		list = append(list, l.Target)
+	}
+	return list
 }
 
 func (b PutLoad) apply(tx *txn) error {

@@ -19,7 +19,7 @@ const fleetRemoveAfter = units.Duration(10 * time.Minute)
 // applyForFleet applies the change of a caller whose scopes name a fleet. It may add, drain and remove that fleet's
 // servers, and lift the fleet's own drains. With a further scope, it may drain other servers for a reboot.
 func (tx *txn) applyForFleet(fleet string, body Body) error {
-	switch b := bodyValue(body).(type) {
+	switch b := body.(type) {
 	case PutEndpoint:
 		return tx.registerServer(fleet, b)
 	case PutControl:

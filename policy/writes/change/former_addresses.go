@@ -137,10 +137,6 @@ type KeepAddress struct {
 	Host string `json:"host"`
 }
 
-func (KeepAddress) level() int { return feature.Nodes }
-
-func (b KeepAddress) subject() string { return "former-address/" + b.Host }
-
 func (b KeepAddress) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err

@@ -16,6 +16,9 @@ type PutSignal struct {
 	MaxAge units.Duration `json:"maxAge,omitempty"` // default policy.DefaultSignalAge
 }
 
+// scopes returns the IDs of the pools that use the signal.
+func (b PutSignal) scopes(s, _ *policy.State) []string { return signalScopes(s, b.Name) }
+
 func (b PutSignal) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
@@ -59,6 +62,9 @@ func (tx *txn) signalIsUsed(signal string) bool {
 type DeleteSignal struct {
 	Name string `json:"name"`
 }
+
+// scopes returns the IDs of the pools that use the signal.
+func (b DeleteSignal) scopes(s, _ *policy.State) []string { return signalScopes(s, b.Name) }
 
 func (b DeleteSignal) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {

@@ -51,7 +51,7 @@ func TestPutSignal(t *testing.T) {
 
 func TestPutSignalRefused(t *testing.T) {
 	cl := startCluster(t).withSteeringLevel()
-	for _, b := range []Body{PutSignal{"a", policy.Up, 0}, &PutSignal{"a", policy.Up, 0}, DeleteSignal{"a"}} {
+	for _, b := range []Body{PutSignal{"a", policy.Up, 0}, DeleteSignal{"a"}} {
 		cl.reject(apierr.Conflict, "needs feature level 4", b)
 	}
 

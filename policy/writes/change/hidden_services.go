@@ -23,7 +23,7 @@ func (tx *txn) checkRecordOverrides(before *policy.State) error {
 	}
 
 	list := impact.Overrides(before, tx.State)
-	update := len(list) > 0 && KindOf(*tx.effectiveBody) == "zone.update"
+	_, update := (*tx.effectiveBody).(UpdateZone)
 	for _, o := range list {
 		switch scope := "service/" + o.Name.String(); {
 		case update && o.Cut():
@@ -49,7 +49,7 @@ func (tx *txn) checkRecordOverrides(before *policy.State) error {
 // checkDiversion rejects a diversion that the caller's scopes do not permit. A dynamic update needs grants that single
 // out its names: a grant for the whole zone, or for everything that the wildcard matches, is like a zone scope.
 func (tx *txn) checkDiversion(before *policy.State, d impact.Diversion) error {
-	if b, ok := asUpdate(*tx.effectiveBody); ok {
+	if b, ok := (*tx.effectiveBody).(UpdateZone); ok {
 		key, _ := tx.TSIGKeys.Get(b.Key.Key())
 		whole := cmp.Or(d.Wildcard.Parent(), b.Zone)
 		key.Grants = slices.DeleteFunc(slices.Clone(key.Grants), func(g tsigkey.Grant) bool {
@@ -67,15 +67,6 @@ func (tx *txn) checkDiversion(before *policy.State, d impact.Diversion) error {
 		return nil
 	}
 	return apierr.Errorf(apierr.Forbidden, "this needs the scope service/%s or %s, because %s; ask an admin to grant it or to make the change", d.Steered[i], d.Scope(), d)
-}
-
-// asUpdate returns the body if it is a dynamic update.
-func asUpdate(body Body) (UpdateZone, bool) {
-	if decoded, ok := body.(*UpdateZone); ok {
-		return *decoded, true
-	}
-	b, ok := body.(UpdateZone)
-	return b, ok
 }
 
 // diversionWarnings returns a warning for each of the first diversions, and one that counts the rest.

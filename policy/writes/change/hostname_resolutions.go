@@ -2,7 +2,6 @@ package change
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"time"
 
@@ -78,7 +77,7 @@ func Unresolved(s *policy.State, c Change) (names []dnszone.Name, must bool) {
 	}
 
 	inputs := hostnameInputsOf(s, c.Body)
-	switch b := bodyValue(c.Body).(type) {
+	switch b := c.Body.(type) {
 	case Rollback, Restore:
 		tx := &txn{State: stamp(s, s.Index, s.Clock), base: s, change: &c, outcome: &policy.Outcome{}, effectiveBody: &c.Body, usedOverrides: map[string]bool{}}
 		_ = tx.applyChecked(b) // Apply reports the error
@@ -121,7 +120,7 @@ type hostnameInputs struct {
 // hostnameInputsOf returns the hostnameInputs of a body, or of the draft that the body refers to.
 func hostnameInputsOf(s *policy.State, b Body) (all hostnameInputs) {
 	draft := ""
-	switch b := bodyValue(b).(type) {
+	switch b := b.(type) {
 	case PutConfig:
 		all.pools = b.Config.Pools
 	case PutObject:
@@ -149,14 +148,6 @@ func hostnameInputsOf(s *policy.State, b Body) (all hostnameInputs) {
 		}
 	}
 	return all
-}
-
-// bodyValue returns b as a value. Decoded bodies, such as those of drafts, are pointers.
-func bodyValue(b Body) Body {
-	if v := reflect.ValueOf(b); v.Kind() == reflect.Pointer {
-		return v.Elem().Interface().(Body)
-	}
-	return b
 }
 
 // externalNames returns the sorted hostnames that the vantages must resolve for the pools. Names in the change's own

@@ -1,183 +1,419 @@
 package change
 
 import (
-	"fmt"
-	"reflect"
-
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/writes/drill"
 )
 
-// Change is one write to the state: an envelope of metadata, and a body.
-type Change struct {
-	Request string        // idempotency key, chosen by the client or the node
-	Actor   string        // a token's ID, or a node's label for the leader's duties
-	Person  policy.Person // behind Actor; ignored below feature.Subjects
-	From    string        // the caller's address, for the audit log
-	Clock   int64         // set by the leader, in nanoseconds
-	IfMatch *uint64       // the revision the change is based on; a mismatch is apierr.Stale
-	Reason  string        // for the audit log
-	// Override names the safety rules that the change may break. The actor must still be an admin when the change is
-	// applied.
-	Override []string      // from feature.Drill
-	Scopes   policy.Scopes // what the actor may change, checked on apply; empty means everything
-	Syntax   Syntax        // set by the proposing node
-	Loads    *LoadCheck    // set by the proposing node; may be nil
-	Undoes   uint64        // the revision whose inverse the body is, or 0; set by the proposing node
-	Body     Body
-}
+// init declares every kind of change, with its name and the version of its encoding in the log. A name is never changed
+// or reused, and a new encoding raises the version. A body is encoded as JSON unless it has MarshalBinary.
+//
+// The table cannot initialize a variable, because the traits of a batch refer to those of its parts.
+func init() {
+	// The cluster and its members.
+	declare("cluster.init", 1, traits[InitCluster]{})
+	declare("cluster.step-down", 1, traits[NoteStepDown]{
+		level:   feature.Evidence,
+		subject: func(b NoteStepDown) string { return "member/" + b.Leader },
+		flags:   alwaysAudited,
+	})
+	declare("cluster.recover", 1, traits[RecoverCluster]{
+		subject: func(b RecoverCluster) string { return "member/" + b.Member.ID },
+	})
+	declare("feature.raise", 1, traits[RaiseFeature]{})
+	declare("member.put", 1, traits[PutMember]{
+		levelOf: PutMember.level,
+		subject: func(b PutMember) string { return "member/" + b.ID },
+	})
+	declare("member.delete", 1, traits[DeleteMember]{
+		subject: func(b DeleteMember) string { return "member/" + b.ID },
+	})
+	declare("member.confirm-stopped", 1, traits[ConfirmStopped]{
+		level:   feature.Witnesses,
+		subject: ConfirmStopped.subject,
+		flags:   alwaysAudited,
+	})
+	declare("member.shutdown", 1, traits[ReportShutdown]{
+		level:   feature.Witnesses,
+		subject: func(b ReportShutdown) string { return "member/" + b.ID },
+	})
+	declare("member.return", 1, traits[EndStop]{
+		level:   feature.Witnesses,
+		subject: func(b EndStop) string { return "member/" + b.ID },
+	})
+	declare("member.key", 1, traits[PutMemberKey]{level: feature.MemberKeys, flags: unaudited})
+	declare("address.keep", 1, traits[KeepAddress]{
+		level:   feature.Nodes,
+		subject: func(b KeepAddress) string { return "former-address/" + b.Host },
+		flags:   alwaysAudited,
+	})
+	declare("rekey.start", 1, traits[StartRekey]{level: feature.MemberKeys})
+	declare("rekey.step", 1, traits[StepRekey]{
+		level:   feature.MemberKeys,
+		subject: func(b StepRekey) string { return "rekey/" + string(b.To) },
+		flags:   alwaysAudited,
+	})
+	declare("rekey.reseal", 1, traits[ResealValues]{level: feature.MemberKeys, flags: unaudited})
 
-// login returns who makes the change.
-func (c *Change) login() policy.Login { return policy.Login{Actor: c.Actor, Person: c.Person} }
+	// Backups.
+	declare("backup.create", 1, traits[NoteBackup]{
+		level:   feature.Grants,
+		subject: func(b NoteBackup) string { return "backup/" + b.Node },
+		flags:   alwaysAudited,
+	})
+	declare("passphrase.put", 1, traits[PutPassphrase]{level: feature.AgentTokens})
+	declare("state.restore", 1, traits[Restore]{
+		level:   feature.Restore,
+		subject: func(b Restore) string { return "backup/" + b.Of },
+		flags:   grows | removesNames,
+	})
+	declare("schedules.resume", 1, traits[ResumeSchedules]{level: feature.Bypasses, flags: alwaysAudited})
 
-// Body is the kind-specific part of a change, such as [PutZone].
-type Body interface {
-	apply(tx *txn) error
-}
+	// Changes that hold others.
+	declare("batch", 1, traits[Batch]{levelOf: Batch.level, scopes: checkedInside, urgent: Batch.urgent, flags: draftable})
+	declare("stage.chunk", 1, traits[StageChunk]{scopes: checkedInside, flags: unaudited})
+	declare("stage.commit", 1, traits[CommitStaged]{scopes: checkedInside, flags: grows})
 
-// kind maps a Body type to its name and version in the log.
-type kind struct {
-	name    string
-	version int // of the body's encoding
-	empty   func() Body
-}
+	// Zones.
+	declare("zone.put", 1, traits[PutZone]{subject: PutZone.subject, scopes: PutZone.scopes, flags: grows | batchable})
+	declare("zone.delete", 1, traits[DeleteZone]{
+		subject: func(b DeleteZone) string { return "zone/" + b.Name.String() },
+		scopes:  subjectScope,
+		flags:   batchable | removesNames,
+	})
+	declare("zone.edit", 1, traits[EditZone]{
+		subject: func(b EditZone) string { return "zone/" + b.Zone.String() },
+		scopes:  subjectScope,
+		urgent:  EditZone.urgent,
+		flags:   grows | batchable,
+	})
+	declare("zone.fetch", 1, traits[RecordFetches]{
+		level:  feature.Zones,
+		urgent: always,
+		flags:  grows | unaudited | removesNames,
+	})
+	declare("zone.update", 1, traits[UpdateZone]{
+		level:   feature.Zones,
+		subject: func(b UpdateZone) string { return "zone/" + b.Zone.String() },
+		urgent:  UpdateZone.urgent,
+		flags:   grows,
+	})
+	declare("secondary.refresh", 1, traits[RefreshZone]{
+		level:   feature.Zones,
+		subject: func(b RefreshZone) string { return secondaryPrefix + b.Zone.String() },
+	})
+	declare("secondary.remove", 1, traits[RemoveSecondary]{
+		level:   feature.Zones,
+		subject: func(b RemoveSecondary) string { return secondaryPrefix + b.Zone.String() },
+		flags:   removesNames,
+	})
+	declare("catalog.approve", 1, traits[ApproveCatalog]{
+		level:   feature.Zones,
+		subject: func(b ApproveCatalog) string { return secondaryPrefix + b.Catalog.String() },
+		flags:   removesNames,
+	})
+	declare("catalog.admit", 1, traits[AdmitMember]{
+		level:   feature.Grants,
+		subject: func(b AdmitMember) string { return secondaryPrefix + b.Zone.String() },
+		flags:   removesNames,
+	})
+	declare("serials.raise", 1, traits[RaiseSerials]{level: feature.Zones, flags: unaudited})
+	declare("tsig.put", 1, traits[PutTSIGKey]{
+		level:   feature.Zones,
+		subject: func(b PutTSIGKey) string { return tsigPrefix + b.Key.Name.String() },
+	})
+	declare("tsig.edit", 1, traits[EditTSIGKey]{
+		level:   feature.Zones,
+		subject: func(b EditTSIGKey) string { return tsigPrefix + b.Name.String() },
+	})
+	declare("tsig.delete", 1, traits[DeleteTSIGKey]{
+		level:   feature.Zones,
+		subject: func(b DeleteTSIGKey) string { return tsigPrefix + b.Name.String() },
+	})
+	declare("cookies.roll", 1, traits[RollCookies]{flags: unaudited}) // the leader waits for feature.Cookies
+	declare("certificate.claim", 1, traits[ClaimCertificate]{
+		level:   feature.Zones,
+		subject: func(b ClaimCertificate) string { return "certificate/" + b.ID },
+	})
+	declare("certificate.finish", 1, traits[FinishCertificate]{
+		level:   feature.Zones,
+		subject: func(b FinishCertificate) string { return "certificate/" + b.ID },
+	})
 
-// kinds lists every kind of change. A body is encoded as JSON unless it implements binaryBody. Entries are never
-// renamed, and a new encoding raises the version.
-var kinds = []kind{
-	{"cluster.init", 1, func() Body { return new(InitCluster) }},
-	{"feature.raise", 1, func() Body { return new(RaiseFeature) }},
-	{"member.put", 1, func() Body { return new(PutMember) }},
-	{"member.delete", 1, func() Body { return new(DeleteMember) }},
-	{"member.confirm-stopped", 1, func() Body { return new(ConfirmStopped) }},
-	{"member.shutdown", 1, func() Body { return new(ReportShutdown) }},
-	{"member.return", 1, func() Body { return new(EndStop) }},
-	{"zone.put", 1, func() Body { return new(PutZone) }},
-	{"zone.delete", 1, func() Body { return new(DeleteZone) }},
-	{"zone.edit", 1, func() Body { return new(EditZone) }},
-	{"zone.fetch", 1, func() Body { return new(RecordFetches) }},
-	{"secondary.refresh", 1, func() Body { return new(RefreshZone) }},
-	{"secondary.remove", 1, func() Body { return new(RemoveSecondary) }},
-	{"catalog.approve", 1, func() Body { return new(ApproveCatalog) }},
-	{"catalog.admit", 1, func() Body { return new(AdmitMember) }},
-	{"backup.create", 1, func() Body { return new(NoteBackup) }},
-	{"secret.bind", 1, func() Body { return new(BindSecret) }},
-	{"dnssec.sign", 1, func() Body { return new(SignZone) }},
-	{"dnssec.roll", 1, func() Body { return new(RollKeys) }},
-	{"dnssec.foreign", 1, func() Body { return new(EditForeignKeys) }},
-	{"dnssec.unsign", 1, func() Body { return new(UnsignZone) }},
-	{"dnssec.export", 1, func() Body { return new(NoteKeyExport) }},
-	{"dnssec.override", 1, func() Body { return new(OverrideSigningWait) }},
-	{"dnssec.step", 1, func() Body { return new(StepSignings) }},
-	{"config.put", 1, func() Body { return new(PutConfig) }},
-	{"control.put", 1, func() Body { return new(PutControl) }},
-	{"control.delete", 1, func() Body { return new(DeleteControl) }},
-	{"control.expire", 1, func() Body { return new(ExpireControls) }},
-	{"verdicts.record", 1, func() Body { return new(RecordVerdicts) }},
-	{"promotions.adopt", 1, func() Body { return new(AdoptPromotions) }},
-	{"secret.put", 1, func() Body { return new(PutSecret) }},
-	{"secret.delete", 1, func() Body { return new(DeleteSecret) }},
-	{"tsig.put", 1, func() Body { return new(PutTSIGKey) }},
-	{"tsig.edit", 1, func() Body { return new(EditTSIGKey) }},
-	{"tsig.delete", 1, func() Body { return new(DeleteTSIGKey) }},
-	{"zone.update", 1, func() Body { return new(UpdateZone) }},
-	{"certificate.claim", 1, func() Body { return new(ClaimCertificate) }},
-	{"certificate.finish", 1, func() Body { return new(FinishCertificate) }},
-	{"stage.chunk", 1, func() Body { return new(StageChunk) }},
-	{"stage.commit", 1, func() Body { return new(CommitStaged) }},
-	{"cookies.roll", 1, func() Body { return new(RollCookies) }},             // from feature.Cookies
-	{"latency.put", 1, func() Body { return new(PutLatency) }},               // from feature.Steering
-	{"load.put", 1, func() Body { return new(PutLoad) }},                     // likewise
-	{"measured.expire", 1, func() Body { return new(ExpireMeasured) }},       // likewise
-	{"verdict.resume", 1, func() Body { return new(ResumeEndpoint) }},        // from feature.Health
-	{"signal.put", 1, func() Body { return new(PutSignal) }},                 // likewise
-	{"signal.delete", 1, func() Body { return new(DeleteSignal) }},           // likewise
-	{"token.put", 1, func() Body { return new(PutToken) }},                   // from feature.Access
-	{"token.delete", 1, func() Body { return new(DeleteToken) }},             // likewise
-	{"revision.rollback", 1, func() Body { return new(Rollback) }},           // from feature.Review
-	{"object.put", 1, func() Body { return new(PutObject) }},                 // from feature.Review
-	{"object.delete", 1, func() Body { return new(DeleteObject) }},           // likewise
-	{"user.put", 1, func() Body { return new(PutUser) }},                     // from feature.Review
-	{"user.update", 1, func() Body { return new(UpdateUser) }},               // likewise
-	{"user.delete", 1, func() Body { return new(DeleteUser) }},               // likewise
-	{"session.put", 1, func() Body { return new(PutSession) }},               // likewise
-	{"session.touch", 1, func() Body { return new(TouchSessions) }},          // likewise
-	{"session.delete", 1, func() Body { return new(DeleteSession) }},         // likewise
-	{"oidc.put", 1, func() Body { return new(PutOIDC) }},                     // likewise
-	{"notified.put", 1, func() Body { return new(PutNotified) }},             // likewise
-	{"draft.put", 1, func() Body { return new(PutDraft) }},                   // from feature.Review
-	{"draft.review", 1, func() Body { return new(ReviewDraft) }},             // likewise
-	{"draft.publish", 1, func() Body { return new(PublishDraft) }},           // likewise
-	{"draft.close", 1, func() Body { return new(CloseDraft) }},               // likewise
-	{"canary.start", 1, func() Body { return new(StartCanary) }},             // likewise
-	{"canary.end", 1, func() Body { return new(EndCanary) }},                 // likewise
-	{"switch.put", 1, func() Body { return new(PutSwitch) }},                 // from feature.Drill
-	{"switch.delete", 1, func() Body { return new(DeleteSwitch) }},           // likewise
-	{"drill.start", 1, func() Body { return new(StartDrill) }},               // from feature.Drill
-	{"drill.step", 1, func() Body { return new(StepDrill) }},                 // likewise
-	{"drill.result", 1, func() Body { return new(SettleDrill) }},             // likewise
-	{"drill.approve", 1, func() Body { return new(ApproveDrill) }},           // likewise
-	{"drill.abort", 1, func() Body { return new(AbortDrill) }},               // likewise
-	{"drill.schedule", 1, func() Body { return new(NoteSchedules) }},         // likewise
-	{"report.put", 1, func() Body { return new(PutReport) }},                 // likewise
-	{"state.restore", 1, func() Body { return new(Restore) }},                // from feature.Restore
-	{"incidents.put", 1, func() Body { return new(PutIncidents) }},           // likewise
-	{"serials.raise", 1, func() Body { return new(RaiseSerials) }},           // from feature.Zones
-	{"resolutions.record", 1, func() Body { return new(RecordResolutions) }}, // from feature.Roles
-	{"primaries.step", 1, func() Body { return new(StepPrimaries) }},         // likewise
-	{"switchover.failed", 1, func() Body { return new(FailSwitchover) }},     // likewise
-	{"shedding.step", 1, func() Body { return new(StepShedding) }},           // from feature.Shedding
-	{"beacons.record", 1, func() Body { return new(RecordBeacons) }},         // from feature.Beacons
-	{"weights.record", 1, func() Body { return new(RecordWeights) }},         // from feature.Forecasts
-	{"logs.remember", 1, func() Body { return new(RememberLogs) }},           // from feature.Evidence
-	{"source.forget", 1, func() Body { return new(ForgetSource) }},           // likewise
-	{"load.retract", 1, func() Body { return new(RetractLoad) }},             // likewise
-	{"cluster.step-down", 1, func() Body { return new(NoteStepDown) }},       // likewise
-	{"endpoint.put", 1, func() Body { return new(PutEndpoint) }},             // from feature.Owners
-	{"endpoint.delete", 1, func() Body { return new(DeleteEndpoint) }},       // likewise
-	{"probe.trial", 1, func() Body { return new(NoteTrial) }},                // from feature.KeepNames
-	{"drill.outage", 1, func() Body { return new(StartOutage) }},             // from feature.Outages
-	{"drill.detect", 1, func() Body { return new(DetectOutage) }},            // likewise
-	{"drill.judge", 1, func() Body { return new(JudgeDrill) }},               // likewise
-	{"entries.record", 1, func() Body { return new(RecordEntryPoints) }},     // from feature.Bypasses
-	{"bypass.dismiss", 1, func() Body { return new(DismissBypass) }},         // likewise
-	{"schedules.resume", 1, func() Body { return new(ResumeSchedules) }},     // likewise
-	{"failover.start", 1, func() Body { return new(StartFailover) }},         // from feature.Failovers
-	{"failover.retry", 1, func() Body { return new(RetryStep) }},             // likewise
-	{"failover.skip", 1, func() Body { return new(SkipStep) }},               // likewise
-	{"drill.progress", 1, func() Body { return new(NoteProgress) }},          // from feature.RealRuns
-	{"session.copy", 1, func() Body { return new(CopySession) }},             // from feature.Leavers
-	{"access.end", 1, func() Body { return new(EndAccess) }},                 // likewise
-	{"token.touch", 1, func() Body { return new(TouchToken) }},               // from feature.Nodes
-	{"address.keep", 1, func() Body { return new(KeepAddress) }},             // likewise
-	{"endpoint.expire", 1, func() Body { return new(ExpireEndpoint) }},       // from feature.Endpoints
-	{"control.end", 1, func() Body { return new(EndDrains) }},                // likewise
-	{"failing.put", 1, func() Body { return new(PutReceiverFailure) }},       // from feature.Receipts
-	{"passphrase.put", 1, func() Body { return new(PutPassphrase) }},         // from feature.AgentTokens
-	{"member.key", 1, func() Body { return new(PutMemberKey) }},              // from feature.MemberKeys
-	{"rekey.start", 1, func() Body { return new(StartRekey) }},               // likewise
-	{"rekey.step", 1, func() Body { return new(StepRekey) }},                 // likewise
-	{"rekey.reseal", 1, func() Body { return new(ResealValues) }},            // likewise
-	{"cluster.recover", 1, func() Body { return new(RecoverCluster) }},       // never in a log
-	{"batch", 1, func() Body { return new(Batch) }},
-}
+	// DNSSEC.
+	declare("dnssec.sign", 1, traits[SignZone]{
+		levelOf: SignZone.level,
+		subject: func(b SignZone) string { return "zone/" + b.Policy.Name.String() },
+		scopes:  subjectScope,
+		flags:   skipsKeyReview,
+	})
+	declare("dnssec.roll", 1, traits[RollKeys]{
+		level:   feature.Zones,
+		subject: func(b RollKeys) string { return "zone/" + b.Zone.String() },
+		scopes:  subjectScope,
+		flags:   draftable,
+	})
+	declare("dnssec.foreign", 1, traits[EditForeignKeys]{
+		level:   feature.Zones,
+		subject: func(b EditForeignKeys) string { return "zone/" + b.Zone.String() },
+		flags:   skipsKeyReview,
+	})
+	declare("dnssec.unsign", 1, traits[UnsignZone]{
+		level:   feature.Zones,
+		subject: func(b UnsignZone) string { return "zone/" + b.Zone.String() },
+		scopes:  subjectScope,
+		flags:   draftable,
+	})
+	declare("dnssec.export", 1, traits[NoteKeyExport]{
+		level:   feature.Guards,
+		subject: func(b NoteKeyExport) string { return "zone/" + b.Zone.String() },
+		flags:   alwaysAudited,
+	})
+	declare("dnssec.override", 1, traits[OverrideSigningWait]{
+		level:   feature.Moves,
+		subject: func(b OverrideSigningWait) string { return "zone/" + b.Zone.String() },
+		flags:   skipsKeyReview,
+	})
+	declare("dnssec.step", 1, traits[StepSignings]{level: feature.Zones})
 
-// kindOf returns the entry in kinds for a body, which may be a value or a pointer.
-func kindOf(b Body) (kind, error) {
-	t := reflect.TypeOf(b)
-	for _, k := range kinds {
-		e := reflect.TypeOf(k.empty())
-		if t == e || t == e.Elem() {
-			return k, nil
-		}
-	}
-	return kind{}, fmt.Errorf("change: %T is in no table of kinds", b)
-}
+	// The configuration.
+	declare("config.put", 1, traits[PutConfig]{
+		levelOf: PutConfig.level,
+		scopes:  configScopes,
+		flags:   grows | batchable | scopedByDiff,
+	})
+	declare("object.put", 1, traits[PutObject]{
+		levelOf: PutObject.level,
+		subject: PutObject.subject,
+		scopes:  objectScopes,
+		flags:   grows | batchable,
+	})
+	declare("object.delete", 1, traits[DeleteObject]{
+		levelOf: DeleteObject.level,
+		subject: DeleteObject.subject,
+		scopes:  objectScopes,
+		flags:   batchable | removesNames,
+	})
+	declare("endpoint.put", 1, traits[PutEndpoint]{
+		levelOf: PutEndpoint.level,
+		subject: func(b PutEndpoint) string { return "pool/" + b.Pool },
+		scopes:  endpointScopes,
+		urgent:  always,
+		flags:   grows | batchable,
+	})
+	declare("endpoint.delete", 1, traits[DeleteEndpoint]{
+		level:   feature.Owners,
+		subject: func(b DeleteEndpoint) string { return "pool/" + b.Pool },
+		scopes:  endpointScopes,
+		flags:   batchable | removesNames,
+	})
+	declare("endpoint.expire", 1, traits[ExpireEndpoint]{
+		level:   feature.Endpoints,
+		subject: func(b ExpireEndpoint) string { return "pool/" + b.Pool },
+	})
+	declare("revision.rollback", 1, traits[Rollback]{
+		level:  feature.Review,
+		scopes: Rollback.scopes,
+		flags:  grows | draftable | scopedByDiff,
+	})
+	declare("secret.bind", 1, traits[BindSecret]{
+		level:   feature.Grants,
+		subject: func(b BindSecret) string { return "secret/" + b.Name },
+	})
+	declare("secret.put", 1, traits[PutSecret]{
+		subject: func(b PutSecret) string { return "secret/" + b.Name },
+		urgent:  always,
+		flags:   grows,
+	})
+	declare("secret.delete", 1, traits[DeleteSecret]{
+		subject: func(b DeleteSecret) string { return "secret/" + b.Name },
+	})
+	// A trial is proposed without scopes, once the change that is tried has passed them.
+	declare("probe.trial", 1, traits[NoteTrial]{level: feature.KeepNames, flags: alwaysAudited})
 
-// KindOf returns the name of a body's kind, such as "zone.put".
-func KindOf(b Body) string {
-	k, err := kindOf(b)
-	if err != nil {
-		return "unknown"
-	}
-	return k.name
+	// Drafts.
+	declare("draft.put", 1, traits[PutDraft]{levelOf: PutDraft.level, subject: PutDraft.subject, flags: grows})
+	declare("draft.review", 1, traits[ReviewDraft]{
+		level:   feature.Review,
+		subject: func(b ReviewDraft) string { return "draft/" + b.ID },
+	})
+	declare("draft.publish", 1, traits[PublishDraft]{
+		level:   feature.Review,
+		subject: func(b PublishDraft) string { return "draft/" + b.ID },
+		flags:   grows,
+	})
+	declare("draft.close", 1, traits[CloseDraft]{
+		level:   feature.Review,
+		subject: func(b CloseDraft) string { return "draft/" + b.ID },
+	})
+	declare("canary.start", 1, traits[StartCanary]{
+		levelOf: StartCanary.level,
+		subject: func(b StartCanary) string { return "draft/" + b.ID },
+		flags:   grows,
+	})
+	declare("canary.end", 1, traits[EndCanary]{
+		level:   feature.Review,
+		subject: func(b EndCanary) string { return "draft/" + b.ID },
+	})
+
+	// Controls.
+	declare("control.put", 1, traits[PutControl]{
+		levelOf: PutControl.level,
+		subject: func(b PutControl) string { return b.Target },
+		scopes:  PutControl.scopes,
+		flags:   batchable | movesClients,
+	})
+	declare("control.delete", 1, traits[DeleteControl]{
+		levelOf: DeleteControl.level,
+		subject: func(b DeleteControl) string { return "control/" + b.ID },
+		scopes:  DeleteControl.scopes,
+		flags:   batchable,
+	})
+	declare("control.expire", 1, traits[ExpireControls]{flags: movesClients})
+	declare("control.end", 1, traits[EndDrains]{level: feature.Endpoints})
+	declare("switch.put", 1, traits[PutSwitch]{
+		level:   feature.Drill,
+		subject: func(b PutSwitch) string { return "switch/" + b.Name },
+	})
+	declare("switch.delete", 1, traits[DeleteSwitch]{
+		level:   feature.Drill,
+		subject: func(b DeleteSwitch) string { return "switch/" + b.Name },
+	})
+
+	// Health.
+	declare("verdicts.record", 1, traits[RecordVerdicts]{flags: unaudited})
+	declare("verdict.resume", 1, traits[ResumeEndpoint]{
+		level:   feature.Health,
+		subject: func(b ResumeEndpoint) string { return b.Endpoint },
+		scopes:  subjectScope,
+	})
+	declare("signal.put", 1, traits[PutSignal]{level: feature.Health, scopes: PutSignal.scopes, flags: unaudited})
+	declare("signal.delete", 1, traits[DeleteSignal]{
+		level:   feature.Health,
+		subject: func(b DeleteSignal) string { return "signal/" + b.Name },
+		scopes:  DeleteSignal.scopes,
+	})
+	declare("resolutions.record", 1, traits[RecordResolutions]{level: feature.Roles, flags: unaudited})
+	declare("promotions.adopt", 1, traits[AdoptPromotions]{level: feature.Promotions, flags: unaudited})
+	declare("primaries.step", 1, traits[StepPrimaries]{level: feature.Roles, flags: unaudited})
+	declare("switchover.failed", 1, traits[FailSwitchover]{level: feature.Roles, flags: unaudited})
+	declare("entries.record", 1, traits[RecordEntryPoints]{level: feature.Bypasses, flags: unaudited})
+	declare("bypass.dismiss", 1, traits[DismissBypass]{
+		level:   feature.Bypasses,
+		subject: func(b DismissBypass) string { return "bypass/" + b.Name },
+		flags:   alwaysAudited,
+	})
+
+	// Measurements.
+	declare("latency.put", 1, traits[PutLatency]{
+		level:  feature.Steering,
+		scopes: PutLatency.scopes,
+		flags:  grows | unaudited,
+	})
+	declare("load.put", 1, traits[PutLoad]{level: feature.Steering, scopes: PutLoad.scopes, flags: unaudited})
+	declare("load.retract", 1, traits[RetractLoad]{
+		level:   feature.Evidence,
+		subject: func(b RetractLoad) string { return b.Target },
+		scopes:  subjectScope,
+	})
+	declare("measured.expire", 1, traits[ExpireMeasured]{level: feature.Steering, flags: unaudited})
+	declare("shedding.step", 1, traits[StepShedding]{level: feature.Shedding, flags: unaudited})
+	declare("beacons.record", 1, traits[RecordBeacons]{level: feature.Beacons, flags: unaudited})
+	declare("weights.record", 1, traits[RecordWeights]{level: feature.Forecasts, flags: unaudited})
+	declare("logs.remember", 1, traits[RememberLogs]{levelOf: RememberLogs.level, flags: unaudited})
+	declare("source.forget", 1, traits[ForgetSource]{
+		level:   feature.Evidence,
+		subject: func(b ForgetSource) string { return "source/" + b.ID },
+		scopes:  ForgetSource.scopes,
+	})
+
+	// Drills and failovers.
+	declare("drill.start", 1, traits[StartDrill]{
+		level:   feature.Drill,
+		subject: func(b StartDrill) string { return "drill-plan/" + b.Plan },
+	})
+	declare("drill.step", 1, traits[StepDrill]{
+		level:   feature.Drill,
+		subject: func(b StepDrill) string { return "drill/" + b.ID },
+		flags:   movesClients,
+	})
+	declare("drill.result", 1, traits[SettleDrill]{
+		level:   feature.Drill,
+		subject: func(b SettleDrill) string { return "drill/" + b.ID },
+		flags:   movesClients,
+	})
+	declare("drill.approve", 1, traits[ApproveDrill]{
+		level:   feature.Drill,
+		subject: func(b ApproveDrill) string { return "drill/" + b.ID },
+		flags:   movesClients,
+	})
+	declare("drill.abort", 1, traits[AbortDrill]{
+		level:   feature.Drill,
+		subject: func(b AbortDrill) string { return "drill/" + b.ID },
+	})
+	declare("drill.schedule", 1, traits[NoteSchedules]{level: feature.Drill, flags: unaudited})
+	declare("drill.outage", 1, traits[StartOutage]{
+		level:   feature.Outages,
+		subject: func(b StartOutage) string { return drill.Abridge(b.Targets) },
+	})
+	declare("drill.detect", 1, traits[DetectOutage]{level: feature.Outages, flags: unaudited})
+	declare("drill.judge", 1, traits[JudgeDrill]{
+		level:   feature.Outages,
+		subject: func(b JudgeDrill) string { return "drill/" + b.ID },
+	})
+	declare("drill.progress", 1, traits[NoteProgress]{
+		level:   feature.RealRuns,
+		subject: func(b NoteProgress) string { return "drill/" + b.ID },
+		flags:   unaudited,
+	})
+	declare("failover.start", 1, traits[StartFailover]{
+		level:   feature.Failovers,
+		subject: func(b StartFailover) string { return "drill-plan/" + b.Plan },
+	})
+	declare("failover.retry", 1, traits[RetryStep]{
+		level:   feature.Failovers,
+		subject: func(b RetryStep) string { return "drill/" + b.ID },
+	})
+	declare("failover.skip", 1, traits[SkipStep]{
+		level:   feature.Failovers,
+		subject: func(b SkipStep) string { return "drill/" + b.ID },
+	})
+	declare("report.put", 1, traits[PutReport]{level: feature.Drill, flags: unaudited})
+
+	// Notifications.
+	declare("notified.put", 1, traits[PutNotified]{level: feature.Review, flags: unaudited})
+	declare("failing.put", 1, traits[PutReceiverFailure]{level: feature.Receipts, flags: unaudited})
+	declare("incidents.put", 1, traits[PutIncidents]{level: feature.Restore})
+
+	// Access.
+	declare("token.put", 1, traits[PutToken]{
+		levelOf: PutToken.level,
+		subject: func(b PutToken) string { return "token/" + b.ID },
+	})
+	declare("token.delete", 1, traits[DeleteToken]{
+		level:   feature.Access,
+		subject: func(b DeleteToken) string { return "token/" + b.ID },
+	})
+	declare("token.touch", 1, traits[TouchToken]{level: feature.Nodes, flags: unaudited})
+	declare("user.put", 1, traits[PutUser]{
+		level:   feature.Review,
+		subject: func(b PutUser) string { return "user/" + b.Name },
+	})
+	declare("user.update", 1, traits[UpdateUser]{
+		level:   feature.Review,
+		subject: func(b UpdateUser) string { return "user/" + b.Name },
+	})
+	declare("user.delete", 1, traits[DeleteUser]{
+		level:   feature.Review,
+		subject: func(b DeleteUser) string { return "user/" + b.Name },
+	})
+	declare("session.put", 1, traits[PutSession]{level: feature.Review, flags: unaudited})
+	declare("session.touch", 1, traits[TouchSessions]{level: feature.Review, flags: unaudited})
+	declare("session.delete", 1, traits[DeleteSession]{level: feature.Review, flags: unaudited})
+	declare("session.copy", 1, traits[CopySession]{level: feature.Leavers, flags: unaudited})
+	declare("oidc.put", 1, traits[PutOIDC]{levelOf: PutOIDC.level})
+	declare("access.end", 1, traits[EndAccess]{
+		level:   feature.Leavers,
+		subject: func(b EndAccess) string { return b.Actor },
+	})
 }

@@ -143,10 +143,6 @@ type EndAccess struct {
 	RevokeTokens bool   `json:"revokeTokens,omitempty"` // also revoke [Holdings.Tokens]
 }
 
-func (EndAccess) level() int { return feature.Leavers }
-
-func (b EndAccess) subject() string { return b.Actor }
-
 func (b EndAccess) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err

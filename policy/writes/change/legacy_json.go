@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// withLegacyPath gives a type error from decoding into body the path that it had up to Go 1.26, because feature levels
+// withLegacyPath gives a type error from decoding into type t the path that it had up to Go 1.26, because feature levels
 // below 12 hash its text. That path begins with the innermost struct, names embedded structs, and has no indexes or map
 // keys: "Pool.config.pools.name", and not "PutConfig.config.pools.0.name". Invalid base64 has no path at all.
 //
 // Syntax errors, and errors from inside an UnmarshalJSON method, keep Go's present wording. No node writes a body that
 // causes one.
-func withLegacyPath(err error, body Body) error {
+func withLegacyPath(err error, t reflect.Type) error {
 	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok {
 		return err
@@ -27,7 +27,6 @@ func withLegacyPath(err error, body Body) error {
 
 	legacy := json.UnmarshalTypeError{Value: wrong.Value, Type: wrong.Type, Offset: wrong.Offset}
 	var path []string
-	t := reflect.TypeOf(body)
 	for step := range strings.SplitSeq(wrong.Field, ".") {
 		for t.Kind() == reflect.Pointer {
 			t = t.Elem()

@@ -35,7 +35,7 @@ func (cache *ValidationCache) CheckLoads(s *policy.State, c Change, now int64) *
 	if s.Feature < feature.EarlyLoadChecks || s.Pools.Len() < minPoolsForLoadCheck || s.Requests.Has(c.Request) {
 		return nil
 	}
-	if !capacity.WeightsNeeded(s) || !movesClients(s, c.Body) {
+	if !capacity.WeightsNeeded(s) || !mayMoveClients(s, c.Body) {
 		return nil
 	}
 
@@ -49,19 +49,17 @@ func (cache *ValidationCache) CheckLoads(s *policy.State, c Change, now int64) *
 	return &LoadCheck{Clock: s.Clock, Inputs: loadInputs(s), Results: tx.forecasts.Found}
 }
 
-// movesClients reports whether a body may create or advance a control.
-func movesClients(s *policy.State, b Body) bool {
-	switch b := bodyValue(b).(type) {
-	case PutControl, ExpireControls, StepDrill, SettleDrill, ApproveDrill:
-		return true
+// mayMoveClients reports whether a body may create or advance a control.
+func mayMoveClients(s *policy.State, b Body) bool {
+	switch b := b.(type) {
 	case Batch:
-		return slices.ContainsFunc(b.Parts, func(p Part) bool { return movesClients(s, p.Body) })
+		return slices.ContainsFunc(b.Parts, func(p Part) bool { return mayMoveClients(s, p.Body) })
 	case PublishDraft:
 		draft, _ := s.Drafts.Get(b.ID)
 		body, err := decodeDraft(draft.Body)
-		return err == nil && movesClients(s, body)
+		return err == nil && mayMoveClients(s, body)
 	}
-	return false
+	return kindOf(b).has(movesClients)
 }
 
 // proposerLoads returns the proposer's results for the maxLoad rules, or nil if they do not count.

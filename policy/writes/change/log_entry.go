@@ -1,8 +1,11 @@
 package change
 
 import (
+	"cmp"
+	"encoding"
 	"encoding/binary"
 	"encoding/json"
+	"reflect"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
@@ -39,8 +42,7 @@ type entryHeader struct {
 
 // NewEntry encodes a change. It fails if Decode could not read the result.
 func NewEntry(c Change) (Entry, error) {
-	k, err := kindOf(c.Body)
-	if err != nil {
+	if err := checkDeclared(c.Body); err != nil {
 		return Entry{}, err
 	}
 
@@ -49,8 +51,9 @@ func NewEntry(c Change) (Entry, error) {
 		return Entry{}, err
 	}
 
-	if _, ok := k.empty().(binaryBody); !ok { // an unreadable entry would stop every node that finds it in its log
-		if err := unmarshalBody(body, k.empty()); err != nil {
+	k := kindOf(c.Body)
+	if _, ok := c.Body.(encoding.BinaryMarshaler); !ok { // an unreadable entry would stop every node that finds it in its log
+		if err := unmarshalBody(body, reflect.New(k.typ).Interface()); err != nil {
 			return Entry{}, apierr.Errorf(apierr.Invalid, "%s cannot be encoded: %v", k.name, err)
 		}
 	}
@@ -64,7 +67,7 @@ func ParseEntry(b []byte) (Entry, error) {
 		return e, err
 	}
 
-	c, err := e.decode(nil)
+	c, err := e.decode(0)
 	e.value = c.Body
 	return e, err
 }
@@ -116,27 +119,37 @@ func Encode(c Change) ([]byte, error) {
 // EncodeBody encodes a body as a change with an empty envelope, the form used for staged writes and drafts.
 func EncodeBody(b Body) ([]byte, error) { return Encode(Change{Body: b}) }
 
-// binaryBody is a Body with its own binary encoding instead of JSON.
-type binaryBody interface {
-	MarshalBinary() ([]byte, error)
-	UnmarshalBinary([]byte) error
-}
-
 // marshalBody encodes a body without a header, in binary if it has such a form and otherwise as JSON.
 func marshalBody(b Body) ([]byte, error) {
-	if m, ok := b.(interface{ MarshalBinary() ([]byte, error) }); ok {
+	if m, ok := b.(encoding.BinaryMarshaler); ok {
 		return m.MarshalBinary()
 	}
 	return json.Marshal(b)
 }
 
+// decodeBody decodes the output of marshalBody.
+func (k *kind) decodeBody(data []byte) (Body, error) {
+	into := reflect.New(k.typ)
+	var err error
+	if u, ok := into.Interface().(encoding.BinaryUnmarshaler); ok {
+		err = u.UnmarshalBinary(data)
+	} else {
+		err = withLegacyPath(unmarshalBody(data, into.Interface()), k.typ)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+	return into.Elem().Interface().(Body), nil
+}
+
 // Decode decodes the output of Encode. An unknown format, kind or version is a apierr.Unsupported error. So are corrupt
 // bytes, since a node must stop applying its log in either case.
-func Decode(b []byte) (Change, error) { return decodeKinds(b, nil) }
+func Decode(b []byte) (Change, error) { return decodeKinds(b, 0) }
 
-// decodeKinds is like Decode, but accepts only the kinds in the set, or all if it is nil. It does not parse a body of
-// another kind.
-func decodeKinds(b []byte, only map[string]bool) (Change, error) {
+// decodeKinds is like Decode, but accepts only the kinds that have the given flags. It does not parse a body of another
+// kind.
+func decodeKinds(b []byte, only flags) (Change, error) {
 	e, err := parseEnvelope(b)
 	if err != nil {
 		return Change{}, err
@@ -162,34 +175,22 @@ func parseEnvelope(b []byte) (e Entry, err error) {
 	return e, nil
 }
 
-// decode decodes the entry's body, if its kind is in only or only is nil.
-func (e Entry) decode(only map[string]bool) (Change, error) {
+// decode decodes the entry's body, if its kind has the given flags.
+func (e Entry) decode(only flags) (Change, error) {
 	h, c := e.head, e.Change()
-	if only != nil && !only[h.Kind] {
+	k := cmp.Or(kindsByName[h.Kind], undeclared)
+	switch {
+	case !k.has(only):
 		return c, apierr.Errorf(apierr.Unsupported, "a change of kind %q is not allowed inside a batch or draft; send it in a request of its own", h.Kind)
+	case k == undeclared:
+		return c, apierr.Errorf(apierr.Unsupported, "change %q is not known to this version; upgrade this node", h.Kind)
+	case h.Version != k.version:
+		return c, apierr.Errorf(apierr.Unsupported, "the Raft log has a change of kind %s in version %d, but this node knows version %d of that kind; upgrade this node", h.Kind, h.Version, k.version)
 	}
 
-	for _, k := range kinds {
-		if k.name != h.Kind {
-			continue
-		}
-		if h.Version != k.version {
-			return c, apierr.Errorf(apierr.Unsupported, "the Raft log has a change of kind %s in version %d, but this node knows version %d of that kind; upgrade this node", h.Kind, h.Version, k.version)
-		}
-
-		c.Body = k.empty()
-		var err error
-		if u, ok := c.Body.(binaryBody); ok {
-			err = u.UnmarshalBinary(e.body)
-		} else {
-			err = withLegacyPath(unmarshalBody(e.body, c.Body), c.Body)
-		}
-
-		if err != nil {
-			return c, apierr.Errorf(apierr.Unsupported, "cannot decode a change: %s has a broken body: %v", h.Kind, err)
-		}
-		return c, nil
+	var err error
+	if c.Body, err = k.decodeBody(e.body); err != nil {
+		return c, apierr.Errorf(apierr.Unsupported, "cannot decode a change: %s has a broken body: %v", h.Kind, err)
 	}
-
-	return c, apierr.Errorf(apierr.Unsupported, "change %q is not known to this version; upgrade this node", h.Kind)
+	return c, nil
 }

@@ -24,9 +24,10 @@ func (*countingBody) UnmarshalJSON([]byte) error {
 
 // A body is encoded once on its way to the log, however many nodes handle it.
 func TestEntryIsEncodedOnce(t *testing.T) {
-	defer func(was []kind) { kinds = was }(kinds)
+	declare("counting", 1, traits[countingBody]{})
+	defer delete(kindsByName, "counting")
+	defer delete(kindsByType, kindOf(countingBody{}).typ)
 
-	kinds = append(kinds[:len(kinds):len(kinds)], kind{"counting", 1, func() Body { return new(countingBody) }})
 	timesEncoded, timesDecoded = 0, 0
 	e, err := NewEntry(Change{Request: "r", Actor: "a", Body: countingBody{}})
 	if err != nil {

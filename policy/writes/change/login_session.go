@@ -32,8 +32,6 @@ type CopySession struct {
 	ID   string `json:"id"`
 }
 
-func (CopySession) level() int { return feature.Leavers }
-
 func (b CopySession) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err

@@ -169,7 +169,7 @@ func (tx *txn) checkMaxRemoved(before *policy.State, loss impact.Loss) (overridd
 
 // partsOf returns the changes that b consists of, looking into staged writes, drafts and batches.
 func (tx *txn) partsOf(before *policy.State, b Body) (parts []Body) {
-	switch v := bodyValue(b).(type) {
+	switch v := b.(type) {
 	case CommitStaged:
 		return tx.partsOf(before, *tx.effectiveBody)
 	case PublishDraft:
@@ -179,17 +179,17 @@ func (tx *txn) partsOf(before *policy.State, b Body) (parts []Body) {
 		}
 	case Batch:
 		for _, part := range v.Parts {
-			parts = append(parts, bodyValue(part.Body))
+			parts = append(parts, part.Body)
 		}
 		return parts
 	}
-	return []Body{bodyValue(b)}
+	return []Body{b}
 }
 
 // deletesService reports whether b deletes a service by its name.
 func deletesService(b Body) bool {
 	v, ok := b.(DeleteObject)
-	return ok && strings.HasPrefix(subject(&v), "service/")
+	return ok && strings.HasPrefix(subject(v), "service/")
 }
 
 // mayRemoveNames reports whether the change is exempt from maxRemoved: it names the one object that it deletes, goes
@@ -202,13 +202,10 @@ func (tx *txn) mayRemoveNames(parts []Body) bool {
 		return false
 	}
 
-	switch v := parts[0].(type) {
-	case DeleteObject, DeleteZone, DeleteEndpoint, RemoveSecondary, Restore, RecordFetches, ApproveCatalog, AdmitMember:
-		return true
-	case Rollback:
+	if v, ok := parts[0].(Rollback); ok {
 		return v.Revision+1 == tx.base.Revision
 	}
-	return false
+	return kindOf(parts[0]).has(removesNames)
 }
 
 // undoesLoss reports whether the change is the undo of a recorded loss, which the status advises.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // maxPublicKey is the size limit of a member's public key, in bytes.
@@ -55,8 +54,6 @@ type PutMemberKey struct {
 	Holds  string `json:"holds,omitempty"` // as in policy.MemberKey
 	Uses   string `json:"uses,omitempty"`
 }
-
-func (PutMemberKey) level() int { return feature.MemberKeys }
 
 func (b PutMemberKey) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {

@@ -79,11 +79,7 @@ func (tx *txn) checkMonitorUsers(before *policy.State, monitors map[string]bool)
 
 // poolsWritten returns the pools in a change. A single endpoint comes in a pool of its own. b may be nil.
 func poolsWritten(b Body) (pools []policy.Pool) {
-	if b == nil {
-		return nil
-	}
-
-	switch b := bodyValue(b).(type) {
+	switch b := b.(type) {
 	case PutConfig:
 		return b.Config.Pools
 	case PutObject:

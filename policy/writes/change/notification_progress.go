@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/notification"
 )
 
@@ -89,8 +88,6 @@ type PutReceiverFailure struct {
 	Receiver string `json:"receiver"`
 	Error    string `json:"error,omitempty"` // empty if it no longer fails
 }
-
-func (PutReceiverFailure) level() int { return feature.Receipts }
 
 func (b PutReceiverFailure) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {

@@ -3,11 +3,23 @@ package change
 import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // PutOIDC sets the OIDC login settings, or turns OIDC off if they are nil. It ends all OIDC sessions.
 type PutOIDC struct {
 	OIDC *policy.OIDC `json:"oidc"`
+}
+
+// level returns the feature level that the change needs.
+func (b PutOIDC) level() int {
+	if b.OIDC != nil && b.OIDC.TrustEmailWithoutUserInfo {
+		return feature.Nodes
+	}
+	if b.OIDC != nil && b.OIDC.TrustEmail {
+		return feature.Restore
+	}
+	return feature.Review
 }
 
 func (b PutOIDC) apply(tx *txn) error {

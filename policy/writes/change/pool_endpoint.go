@@ -40,18 +40,9 @@ func (b PutEndpoint) level() int {
 	return feature.Owners
 }
 
-// level returns the feature level that the change needs.
-func (DeleteEndpoint) level() int { return feature.Owners }
-
-// subject returns the ID of the object that the change is about.
-func (b PutEndpoint) subject() string { return "pool/" + b.Pool }
-
-// subject returns the ID of the object that the change is about.
-func (b DeleteEndpoint) subject() string { return "pool/" + b.Pool }
-
-// endpointScopeRule returns the pool of the endpoint that a change names, and the zones that it edited. The scope of a
+// endpointScopes returns the pool of the endpoint that a change names, and the zones that it edited. The scope of a
 // region lets a caller drain its endpoints, but not configure them.
-func endpointScopeRule(before, after *policy.State, b Body) []string {
+func endpointScopes[B Body](b B, before, after *policy.State) []string {
 	return append(recordOptionsOf(b).zoneScopes(before, after), subject(b))
 }
 

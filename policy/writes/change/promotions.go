@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // AdoptPromotions is like [RecordVerdicts], but first records the promotions that nodes followed without the leader.
@@ -13,8 +12,6 @@ type AdoptPromotions struct {
 	Promotions []policy.Promotion     `json:"promotions"`
 	Edges      []policy.VerdictChange `json:"edges,omitempty"`
 }
-
-func (AdoptPromotions) level() int { return feature.Promotions }
 
 func (b AdoptPromotions) apply(tx *txn) error {
 	var pools []string

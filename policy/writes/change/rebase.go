@@ -17,7 +17,7 @@ import (
 // draftChange returns the change in a draft, rebased on s.
 func draftChange(s *policy.State, v policy.Draft) (Body, error) {
 	body, err := decodeDraft(v.Body)
-	batch, ok := body.(*Batch)
+	batch, ok := body.(Batch)
 	if err != nil || !ok || undoneBy(v.Body) != 0 { // Batch.apply rebases an undo
 		return body, err
 	}
@@ -33,7 +33,7 @@ func draftChange(s *policy.State, v policy.Draft) (Body, error) {
 // rebaseUndo rebases a part of a [ValidationCache.Inverse] on s. Its IfMatch says what it is based on.
 func rebaseUndo(s *policy.State, part Part) Part {
 	var current uint64
-	switch b := bodyValue(part.Body).(type) {
+	switch b := part.Body.(type) {
 	case PutConfig:
 		current = s.ConfigRevision
 	case PutObject:
@@ -125,7 +125,7 @@ func editsServerControl(edit auditlog.Edit, past *rewinder) bool {
 // A draft's own writes of single endpoints are left to checkDraftConflicts.
 func (w *laterWrites) rebase(part Part) Part {
 	var current uint64
-	switch b := bodyValue(part.Body).(type) {
+	switch b := part.Body.(type) {
 	case PutEndpoint:
 		current = w.revisionOf(b.Pool)
 	case DeleteEndpoint:
@@ -134,12 +134,12 @@ func (w *laterWrites) rebase(part Part) Part {
 		if w.mergeInto(&b.Config, b.Exact) && len(b.Config.Pools) == 1 {
 			current = w.revisionOf(b.Config.Pools[0].Name)
 		}
-		part.Body = &b
+		part.Body = b
 	case PutConfig:
 		if w.mergeInto(&b.Config, b.Exact) && !w.otherConfig && !w.deletesPool(b) {
 			current = w.now.ConfigRevision
 		}
-		part.Body = &b
+		part.Body = b
 	}
 
 	if current != 0 && part.IfMatch != nil && *part.IfMatch != 0 {

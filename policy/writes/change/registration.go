@@ -19,12 +19,6 @@ type ExpireEndpoint struct {
 	Down units.Duration `json:"down"` // the time counted
 }
 
-// level returns the feature level that the change needs.
-func (ExpireEndpoint) level() int { return feature.Endpoints }
-
-// subject returns the ID of the object that the change is about.
-func (b ExpireEndpoint) subject() string { return "pool/" + b.Pool }
-
 func (b ExpireEndpoint) apply(tx *txn) error {
 	stored, err := tx.poolOfEndpoint(b, b.Pool, b.Name)
 	if err != nil {
@@ -50,12 +44,12 @@ func (e Entry) Repeats(s *policy.State) (policy.Outcome, bool) {
 		return policy.Outcome{}, false
 	}
 
-	c, err := e.decode(nil)
+	c, err := e.decode(0)
 	if err != nil {
 		return policy.Outcome{}, false
 	}
 
-	b := c.Body.(*PutEndpoint)
+	b := c.Body.(PutEndpoint)
 	if pool := s.Pools.Ref(b.Pool); pool == nil || b.changes(&pool.Spec) {
 		return policy.Outcome{}, false
 	}

@@ -16,8 +16,6 @@ type StartRekey struct {
 	Token   PutToken `json:"token"`   // an admin token without expiry, which replaces all tokens of its name
 }
 
-func (StartRekey) level() int { return feature.MemberKeys }
-
 func (b StartRekey) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
@@ -100,10 +98,6 @@ var rekeyOrder = map[policy.RekeyStep][]policy.RekeyStep{
 	policy.RekeyReseal:     {policy.RekeySwitch},
 	policy.RekeyDone:       {policy.RekeyReseal},
 }
-
-func (StepRekey) level() int { return feature.MemberKeys }
-
-func (b StepRekey) subject() string { return "rekey/" + string(b.To) }
 
 func (b StepRekey) apply(tx *txn) error {
 	was := tx.Cluster.Rekey

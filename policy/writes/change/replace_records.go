@@ -39,9 +39,9 @@ func (o RecordOptions) zoneScopes(before, after *policy.State) []string {
 	return changedZones(before, after)
 }
 
-// recordOptionsOf returns the options of a body, which may be a value or a pointer.
+// recordOptionsOf returns the options of a body, if its kind has any.
 func recordOptionsOf(b Body) RecordOptions {
-	switch b := bodyValue(b).(type) {
+	switch b := b.(type) {
 	case PutConfig:
 		return b.RecordOptions
 	case PutObject:

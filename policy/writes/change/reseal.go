@@ -8,7 +8,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/cowtree"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/secrets"
 	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
@@ -44,8 +43,6 @@ func NextReseal(s *policy.State, reseal func(name string, sealed []byte) []byte)
 	w.walk(s.Clone())
 	return b
 }
-
-func (ResealValues) level() int { return feature.MemberKeys }
 
 func (b ResealValues) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
@@ -119,7 +116,7 @@ func (w *sealedWalker) walkDraft(_ string, d *policy.Draft) {
 	}
 
 	body, _ := decodeDraft(d.Body) // a draft that cannot be read cannot be published
-	roll, ok := body.(*RollKeys)
+	roll, ok := body.(RollKeys)
 	if !ok {
 		return
 	}

@@ -22,8 +22,6 @@ func (tx *txn) pauseSchedules(from *policy.State) {
 // ResumeSchedules lets scheduled drills start again after a restore. The runs that were due meanwhile are left out.
 type ResumeSchedules struct{}
 
-func (ResumeSchedules) level() int { return feature.Bypasses }
-
 func (b ResumeSchedules) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err

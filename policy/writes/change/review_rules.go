@@ -11,10 +11,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
-// undraftableKeyChanges lists the DNSSEC key changes that no draft can hold. Key-rollover review rules skip them, or
-// they would be forbidden for good.
-var undraftableKeyChanges = map[string]bool{"dnssec.sign": true, "dnssec.foreign": true, "dnssec.override": true}
-
 // otherPeople returns "1 other person" or "n other people".
 func otherPeople(n int) message.Text {
 	if n == 1 {
@@ -92,7 +88,7 @@ func (tx *txn) summarizeForReview(after *policy.State) reviewSummary {
 	for _, e := range edits {
 		kind, name, _ := strings.Cut(e.Object, "/")
 		note(kind, e.Object)
-		if kind == "signing-policy" || (kind == "dnssec" && !undraftableKeyChanges[KindOf(*tx.effectiveBody)]) {
+		if kind == "signing-policy" || (kind == "dnssec" && !kindOf(*tx.effectiveBody).has(skipsKeyReview)) {
 			note(policy.KeyRollover, e.Object)
 		}
 

@@ -97,6 +97,11 @@ func undoEdit(s *policy.State, edit auditlog.Edit, rev uint64) error {
 	return nil
 }
 
+// scopes returns the configuration objects and the zones that the rollback changed.
+func (Rollback) scopes(before, after *policy.State) []string {
+	return append(changedObjects(before, after), changedZones(before, after)...)
+}
+
 func (b Rollback) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err

@@ -39,9 +39,6 @@ type Fetch struct {
 	Dropped []dnszone.Name  `json:"dropped,omitempty"`
 }
 
-// level returns the feature level that the change needs.
-func (RecordFetches) level() int { return feature.Zones }
-
 // MarshalBinary encodes each step as JSON followed by its RRsets, both prefixed with their length.
 func (b RecordFetches) MarshalBinary() (out []byte, _ error) {
 	for _, f := range b.Fetches {

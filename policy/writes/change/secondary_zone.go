@@ -8,7 +8,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/cowtree"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 )
@@ -25,12 +24,6 @@ type RefreshZone struct {
 	Zone dnszone.Name `json:"zone"`
 	Full bool         `json:"full,omitempty"` // transfer all of it, even if the primary's serial is older
 }
-
-// level returns the feature level that the change needs.
-func (RefreshZone) level() int { return feature.Zones }
-
-// subject returns the ID of the object that the change is about.
-func (b RefreshZone) subject() string { return secondaryPrefix + b.Zone.String() }
 
 func (b RefreshZone) apply(tx *txn) error {
 	f, ok := tx.Fetched.Get(b.Zone.Key())
@@ -62,12 +55,6 @@ type RemoveSecondary struct {
 	Zone dnszone.Name `json:"zone"`
 }
 
-// level returns the feature level that the change needs.
-func (RemoveSecondary) level() int { return feature.Zones }
-
-// subject returns the ID of the object that the change is about.
-func (b RemoveSecondary) subject() string { return secondaryPrefix + b.Zone.String() }
-
 func (b RemoveSecondary) apply(tx *txn) error {
 	f, ok := tx.Fetched.Get(b.Zone.Key())
 	if !ok {
@@ -80,7 +67,7 @@ func (b RemoveSecondary) apply(tx *txn) error {
 		return err
 	}
 
-	return DeleteObject{Object: b.subject()}.apply(tx)
+	return DeleteObject{Object: subject(b)}.apply(tx)
 }
 
 // syncSecondaries runs after every change. It makes State.Fetched agree with the configuration, and rejects edits to

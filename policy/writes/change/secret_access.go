@@ -18,12 +18,6 @@ type BindSecret struct {
 	Binding *secrets.Binding `json:"binding,omitempty"`
 }
 
-// level returns the feature level that the change needs.
-func (BindSecret) level() int { return feature.Grants }
-
-// subject returns the ID of the object that the change is about.
-func (b BindSecret) subject() string { return "secret/" + b.Name }
-
 func (b BindSecret) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err

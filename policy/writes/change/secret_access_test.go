@@ -284,7 +284,7 @@ func TestReviewRulesCoverEveryKind(t *testing.T) {
 		cl.accept(rule(test.kind))
 		cl.reject(apierr.Unsafe, "review rule", test.body)
 		cl.accept(putRegion("free", 1))
-		if batchable[KindOf(test.body)] {
+		if kindOf(test.body).has(batchable) {
 			test.body = Batch{[]Part{{Body: test.body}}}
 		}
 

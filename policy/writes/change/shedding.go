@@ -3,7 +3,6 @@ package change
 import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // StepShedding records the shares that overloaded pools and regions shed. The leader computes them and Apply only
@@ -12,9 +11,6 @@ type StepShedding struct {
 	Set      []policy.Shedding `json:"set,omitempty"`
 	Released []string          `json:"released,omitempty"` // targets that no longer shed
 }
-
-// level returns the feature level that the change needs.
-func (StepShedding) level() int { return feature.Shedding }
 
 func (b StepShedding) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {

@@ -27,34 +27,37 @@ func Sketch(s *policy.State, c Change) *policy.State {
 	return tx.State
 }
 
-// MayGrow reports whether a body is of a kind that can add objects or records without a small limit of its own.
+// MayGrow reports whether a body is of a kind that can add objects or records without a small limit of its own, or is a
+// batch with such a part.
 func MayGrow(b Body) bool {
-	switch b := bodyValue(b).(type) {
-	case PutConfig, PutObject, PutEndpoint, PutZone, EditZone, UpdateZone, RecordFetches, PutSecret, PutLatency,
-		Rollback, Restore, CommitStaged, PutDraft, StartCanary, PublishDraft:
-		return true
-	case Batch:
-		return slices.ContainsFunc(b.Parts, func(p Part) bool { return MayGrow(p.Body) })
+	if batch, ok := b.(Batch); ok {
+		return slices.ContainsFunc(batch.Parts, func(p Part) bool { return MayGrow(p.Body) })
 	}
-	return false
+	return kindOf(b).has(grows)
 }
 
 // IsUrgent reports whether a body adds only what cannot wait for an operator to make room: a registration, a certificate
 // challenge, a secret, or a step of a transfer.
-func IsUrgent(b Body) bool {
-	switch b := bodyValue(b).(type) {
-	case PutEndpoint, PutSecret, RecordFetches:
-		return true
-	case UpdateZone:
-		return !slices.ContainsFunc(b.Updates, func(r UpdateRecord) bool { return r.Class == classIN && !isChallenge(r.Name, r.Type, r.Data) })
-	case EditZone:
-		return !slices.ContainsFunc(b.Updates, func(u Update) bool {
-			return (u.Op == Add || u.Op == Replace) && !isChallenge(u.Name, u.Type, u.Data...)
-		})
-	case Batch:
-		return !slices.ContainsFunc(b.Parts, func(p Part) bool { return MayGrow(p.Body) && !IsUrgent(p.Body) })
-	}
-	return false
+func IsUrgent(b Body) bool { return kindOf(b).urgent(b) }
+
+// always is the trait urgent of a kind whose bodies all are.
+func always[B Body](B) bool { return true }
+
+// urgent reports whether the update adds nothing but challenges.
+func (b UpdateZone) urgent() bool {
+	return !slices.ContainsFunc(b.Updates, func(r UpdateRecord) bool { return r.Class == classIN && !isChallenge(r.Name, r.Type, r.Data) })
+}
+
+// urgent reports whether the edit adds nothing but challenges.
+func (b EditZone) urgent() bool {
+	return !slices.ContainsFunc(b.Updates, func(u Update) bool {
+		return (u.Op == Add || u.Op == Replace) && !isChallenge(u.Name, u.Type, u.Data...)
+	})
+}
+
+// urgent reports whether every part that may grow is urgent.
+func (b Batch) urgent() bool {
+	return !slices.ContainsFunc(b.Parts, func(p Part) bool { return MayGrow(p.Body) && !IsUrgent(p.Body) })
 }
 
 // challengeLength is the length of the RDATA that answers a DNS challenge: a SHA-256 digest in base64 (RFC 8555 section
@@ -71,7 +74,7 @@ func isChallenge(name dnszone.Name, typ uint16, data ...[]byte) bool {
 // sketch implements Sketch for a body, or for one that it contains.
 func (tx *txn) sketch(b Body) (err error) {
 	var inner Body
-	switch v := bodyValue(b).(type) {
+	switch v := b.(type) {
 	case CommitStaged:
 		inner, err = v.staged(tx.State)
 	case PutDraft:

@@ -50,12 +50,6 @@ type ForgetSource struct {
 	ID string `json:"id"`
 }
 
-// level returns the feature level that the change needs.
-func (ForgetSource) level() int { return feature.Evidence }
-
-// subject returns the ID of the object that the change is about.
-func (b ForgetSource) subject() string { return "source/" + b.ID }
-
 func (b ForgetSource) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
@@ -86,12 +80,12 @@ func (tx *txn) forgetSidecarLogs(server string) {
 	}
 }
 
-// sourceScopes returns the objects on which a source reports.
-func sourceScopes(s *policy.State, b *ForgetSource) []string {
+// scopes returns the objects on which the source reports.
+func (b ForgetSource) scopes(s, _ *policy.State) []string {
 	source, ok := s.KnownSource(b.ID)
 	switch {
 	case !ok:
-		return []string{b.subject()}
+		return []string{subject(b)}
 	case source.Load:
 		return []string{source.Target}
 	}
@@ -136,12 +130,6 @@ type RetractLoad struct {
 	Target string  `json:"target"`
 	Above  float64 `json:"above"`
 }
-
-// level returns the feature level that the change needs.
-func (RetractLoad) level() int { return feature.Evidence }
-
-// subject returns the ID of the object that the change is about.
-func (b RetractLoad) subject() string { return b.Target }
 
 func (b RetractLoad) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {

@@ -119,7 +119,7 @@ func (b CommitStaged) staged(state *policy.State) (Body, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, nested := c.Body.(*CommitStaged); nested {
+	if _, nested := c.Body.(CommitStaged); nested {
 		return nil, apierr.Errorf(apierr.Invalid, "a staged write (a large change that is replicated in chunks) cannot contain the command that commits another staged write")
 	}
 	return c.Body, nil

@@ -98,7 +98,7 @@ func TestStagingRefuses(t *testing.T) {
 	// A staged body that this version cannot decode stops the node, as it would unstaged.
 	cl.accept(chunk(0, "nonsense"))
 	sum = sha256.Sum256([]byte("nonsense"))
-	if next, _, err := Apply(cl.s, cl.index+1, Change{Body: &CommitStaged{"s", sum[:], 1}}); apierr.KindOf(err) != apierr.Unsupported || next != cl.s {
+	if next, _, err := Apply(cl.s, cl.index+1, Change{Body: CommitStaged{"s", sum[:], 1}}); apierr.KindOf(err) != apierr.Unsupported || next != cl.s {
 		t.Fatalf("committing an undecodable body: %v, want an Unsupported error and the state unchanged", err)
 	}
 

@@ -5,7 +5,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // ConfirmStopped records an operator's statement that some nodes are off. An earlier statement stays, so that repeating
@@ -21,8 +20,7 @@ type StoppedNode struct {
 	Served uint64 `json:"served,omitempty"` // see [policy.StopConfirmation]
 }
 
-func (ConfirmStopped) level() int { return feature.Witnesses }
-
+// subject names all the nodes in one ID.
 func (b ConfirmStopped) subject() string {
 	var labels []string
 	for _, n := range b.Nodes {
@@ -58,10 +56,6 @@ type ReportShutdown struct {
 	Shutdown policy.Shutdown `json:"shutdown"` // its time is that of the change
 }
 
-func (ReportShutdown) level() int { return feature.Witnesses }
-
-func (b ReportShutdown) subject() string { return "member/" + b.ID }
-
 func (b ReportShutdown) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
@@ -83,10 +77,6 @@ type EndStop struct {
 	ID    string `json:"id"`
 	Index uint64 `json:"index"`
 }
-
-func (EndStop) level() int { return feature.Witnesses }
-
-func (b EndStop) subject() string { return "member/" + b.ID }
 
 func (b EndStop) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {

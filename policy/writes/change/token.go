@@ -20,6 +20,14 @@ type PutToken struct {
 	JoinKey []byte `json:"joinKey,omitempty"`
 }
 
+// level returns the feature level that the change needs.
+func (b PutToken) level() int {
+	if len(b.Scopes) > 0 {
+		return feature.Review
+	}
+	return feature.Access
+}
+
 func (b PutToken) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
@@ -128,8 +136,6 @@ func (tx *txn) evictExpiredTokens(limit int) {
 type TouchToken struct {
 	ID string `json:"id"`
 }
-
-func (TouchToken) level() int { return feature.Nodes }
 
 func (b TouchToken) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {

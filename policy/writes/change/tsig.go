@@ -7,7 +7,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 )
@@ -16,12 +15,6 @@ import (
 type PutTSIGKey struct {
 	Key tsigkey.Key `json:"key"`
 }
-
-// level returns the feature level that the change needs.
-func (PutTSIGKey) level() int { return feature.Zones }
-
-// subject returns the ID of the object that the change is about.
-func (b PutTSIGKey) subject() string { return tsigPrefix + b.Key.Name.String() }
 
 func (b PutTSIGKey) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
@@ -49,12 +42,6 @@ type EditTSIGKey struct {
 	Roll       []byte           `json:"roll,omitempty"`   // a new sealed secret; the current one stays valid
 	Retire     bool             `json:"retire,omitempty"` // ends a roll
 }
-
-// level returns the feature level that the change needs.
-func (EditTSIGKey) level() int { return feature.Zones }
-
-// subject returns the ID of the object that the change is about.
-func (b EditTSIGKey) subject() string { return tsigPrefix + b.Name.String() }
 
 func (b EditTSIGKey) apply(tx *txn) error {
 	k, err := FindTSIGKey(tx.State, b.Name)
@@ -91,12 +78,6 @@ func (b EditTSIGKey) apply(tx *txn) error {
 type DeleteTSIGKey struct {
 	Name dnszone.Name `json:"name"`
 }
-
-// level returns the feature level that the change needs.
-func (DeleteTSIGKey) level() int { return feature.Zones }
-
-// subject returns the ID of the object that the change is about.
-func (b DeleteTSIGKey) subject() string { return tsigPrefix + b.Name.String() }
 
 func (b DeleteTSIGKey) apply(tx *txn) error {
 	if _, err := FindTSIGKey(tx.State, b.Name); err != nil {

@@ -31,6 +31,22 @@ func (b *PutZone) UnmarshalBinary(data []byte) (err error) {
 	return err
 }
 
+// subject returns the ID of the zone, if there is one.
+func (b PutZone) subject() string {
+	if b.Zone == nil {
+		return ""
+	}
+	return "zone/" + b.Zone.Name.String()
+}
+
+// scopes returns the ID of the zone.
+func (b PutZone) scopes(_, _ *policy.State) []string {
+	if b.Zone == nil { // rejected anyway
+		return nil
+	}
+	return []string{b.subject()}
+}
+
 func (b PutZone) apply(tx *txn) error {
 	if b.Zone == nil {
 		return apierr.Errorf(apierr.Invalid, "the change contains no zone")

@@ -19,9 +19,6 @@ type RaiseSerials struct {
 	SignAt   int64    `json:"signAt,omitempty"`   // Unix time, if signatures are due
 }
 
-// level returns the feature level that the change needs.
-func (RaiseSerials) level() int { return feature.Zones }
-
 func (b RaiseSerials) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err

@@ -60,7 +60,7 @@ func registration(i int) change.PutEndpoint {
 func TestEveryWayInIsRefused(t *testing.T) {
 	for name, body := range map[string]func(c *cluster) change.Body{
 		"a document": func(*cluster) change.Body { return largePool("three") },
-		"an object":  func(*cluster) change.Body { return &change.PutObject{Config: largePool("three").Config} },
+		"an object":  func(*cluster) change.Body { return change.PutObject{Config: largePool("three").Config} },
 		"a batch": func(*cluster) change.Body {
 			return batch(change.PutControl{Target: "endpoint/web/a", Action: policy.Drain}, largePool("three"))
 		},
@@ -93,7 +93,7 @@ func TestEveryWayInIsRefused(t *testing.T) {
 			data, _ := change.EncodeBody(largePool("three"))
 			c.apply(change.StageChunk{ID: "s", Data: data})
 			sum := sha256.Sum256(data)
-			return &change.CommitStaged{ID: "s", SHA256: sum[:], Chunks: 1}
+			return change.CommitStaged{ID: "s", SHA256: sum[:], Chunks: 1}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -40,7 +40,7 @@ func (f *cookieCluster) propose(_ context.Context, c change.Change) (policy.Outc
 	}
 
 	f.state = next
-	if r, ok := c.Body.(*change.RollCookies); ok {
+	if r, ok := c.Body.(change.RollCookies); ok {
 		f.steps = append(f.steps, r.Step)
 	}
 	return out, nil

@@ -62,7 +62,7 @@ func (x *rekeyTest) advance(want policy.RekeyStep, members ...string) {
 		caller := peer.Credentials{ID: id, Keys: [][]byte{[]byte("new " + id), []byte(id)}}
 		b, err := keyChange(x.State(), caller, trust.Progress{Holds: policy.AuthorityID(c.Rekey.CA), Uses: policy.AuthorityID(c.CA)})
 		nodetest.Must(x.t, err)
-		nodetest.Must(x.t, x.Commit(x.t.Context(), b))
+		nodetest.Must(x.t, x.Commit(x.t.Context(), *b))
 	}
 
 	nodetest.Must(x.t, x.step(x.t.Context()))

@@ -23,7 +23,7 @@ func (r Registrar) HandleRecord(ctx context.Context, _ string, progress trust.Pr
 	if b == nil {
 		return peer.None{}, err
 	}
-	return peer.None{}, r.Commit(ctx, b)
+	return peer.None{}, r.Commit(ctx, *b)
 }
 
 // keyChange returns the change that records the caller's key and progress, or nil if nothing is new. It takes only what

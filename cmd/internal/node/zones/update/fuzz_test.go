@@ -37,8 +37,8 @@ func FuzzUpdate(f *testing.F) {
 
 	update := func(t testing.TB, packet []byte) *dnszone.Zone {
 		r := &dnsserver.Request{Msg: new(dns.Msg), Packet: packet}
-		body := &change.UpdateZone{ID: change.UpdateID(key, nil, 1), Key: key, Zone: apex}
-		if r.Msg.Unpack(packet) != nil || len(r.Msg.Question) != 1 || readSections(r, body) != nil {
+		body := change.UpdateZone{ID: change.UpdateID(key, nil, 1), Key: key, Zone: apex}
+		if r.Msg.Unpack(packet) != nil || len(r.Msg.Question) != 1 || readSections(r, &body) != nil {
 			return zone
 		}
 

@@ -126,11 +126,11 @@ func (s *Server) process(ctx context.Context, r *dnsserver.Request) policy.Updat
 		return errorAnswer(dns.RcodeRefused, "updates must be signed with a TSIG key")
 	}
 
-	body := &change.UpdateZone{ID: change.UpdateID(r.Key, r.MAC, r.Expires.Unix()), Received: now.Unix(), Key: r.Key, Zone: r.Name}
+	body := change.UpdateZone{ID: change.UpdateID(r.Key, r.MAC, r.Expires.Unix()), Received: now.Unix(), Key: r.Key, Zone: r.Name}
 	if first, replayed := state.Updates.Get(body.ID); replayed {
 		return first
 	}
-	if err := readSections(r, body); err != nil {
+	if err := readSections(r, &body); err != nil {
 		return errorAnswer(dns.RcodeFormatError, "%v", err)
 	}
 	if refusal, ok := errors.AsType[*apierr.Error](body.CheckGrant(state)); ok && len(key.Grants) == 0 {
