@@ -36,10 +36,6 @@ type ClaimCertificate struct {
 }
 
 func (b ClaimCertificate) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	c, _ := tx.Certificates.Get(b.ID)
 	if c.Expires != b.Replaces || (c.Holder != b.Holder && tx.Clock < c.Until) {
 		return nil

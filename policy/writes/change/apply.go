@@ -140,10 +140,20 @@ func recordOutcome(s *policy.State, o policy.Outcome) {
 	}
 }
 
+// run applies a body, unless the cluster lacks the feature level that it needs.
+func (tx *txn) run(b Body) error {
+	if !kindOf(b).has(legacyLevel) {
+		if err := CheckFeatureLevel(tx.State, b); err != nil {
+			return err
+		}
+	}
+	return b.apply(tx)
+}
+
 // applyBody applies a body, and from feature.Codes rejects it if no node could have proposed it. JSON that omits a
 // required name decodes without an error, but cannot be encoded again.
 func (tx *txn) applyBody(b Body) error {
-	if err := b.apply(tx); err != nil || tx.base.Feature < feature.Codes {
+	if err := tx.run(b); err != nil || tx.base.Feature < feature.Codes {
 		return err
 	}
 

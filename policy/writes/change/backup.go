@@ -325,8 +325,8 @@ type NoteBackup struct {
 	Node string `json:"node"` // the label of the node that wrote it
 }
 
-// apply only checks the feature level: the change exists for its audit entry.
-func (b NoteBackup) apply(tx *txn) error { return CheckFeatureLevel(tx.State, b) }
+// apply does nothing: the change exists for its audit entry.
+func (NoteBackup) apply(*txn) error { return nil }
 
 // Describe returns the audit text for a backup download: the caller's reason, if any, and how the backup protects its
 // credentials.

@@ -16,10 +16,6 @@ type PutPassphrase struct {
 }
 
 func (b PutPassphrase) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	c := &tx.Cluster
 	switch {
 	case c.Rekey.Running() || b.Generation != c.Generation(): // the old cluster key would reveal it

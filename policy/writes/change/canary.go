@@ -40,10 +40,6 @@ func (b StartCanary) level() int {
 }
 
 func (b StartCanary) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	v, _, after, err := tx.publishableDraft(b.ID)
 	if err != nil {
 		return err
@@ -126,10 +122,6 @@ func (tx *txn) checkCanaryNodes(p *apierr.Problems, id string, nodes []string) {
 }
 
 func (b EndCanary) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	v, err := tx.openDraft(b.ID)
 	if err != nil {
 		return err

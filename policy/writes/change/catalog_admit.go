@@ -66,10 +66,6 @@ type AdmitMember struct {
 }
 
 func (b AdmitMember) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	catalog, ok := tx.Fetched.Get(b.Catalog.Key())
 	if !ok {
 		return NoSecondary(b.Catalog)

@@ -12,10 +12,6 @@ type RecordWeights struct {
 }
 
 func (b RecordWeights) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	for _, key := range b.Delete {
 		tx.Weights.Delete(key)
 	}

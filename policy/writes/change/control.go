@@ -423,10 +423,6 @@ func (b DeleteControl) scopes(s, _ *policy.State) []string {
 }
 
 func (b DeleteControl) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	c, ok := tx.Controls.Get(b.ID)
 	if d, ended := tx.EmptiedDrains.Get(b.ID); !ok && ended {
 		tx.forgetEnded(b.ID)

@@ -23,10 +23,6 @@ type EndDrains struct {
 }
 
 func (b EndDrains) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	for id, index := range b.Drains {
 		if d, ok := tx.EmptiedDrains.Get(id); ok && d.Index == index && tx.Controls.Has(id) {
 			if tx.Feature >= feature.Renames {

@@ -73,10 +73,6 @@ func (b SignZone) level() int {
 }
 
 func (b SignZone) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	key := b.Policy.Name.Key()
 	z, ok := tx.Zones.Get(key)
 	if !ok {
@@ -132,10 +128,6 @@ func (b SignZone) importedKeys(level int) []zonesign.Key {
 }
 
 func (b OverrideSigningWait) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	s, err := tx.signingIfMatch(b.Zone)
 	if err != nil {
 		return err
@@ -148,8 +140,8 @@ func (b OverrideSigningWait) apply(tx *txn) error {
 	return nil
 }
 
-// apply only checks the feature level: the change exists for its audit entry.
-func (b NoteKeyExport) apply(tx *txn) error { return CheckFeatureLevel(tx.State, b) }
+// apply does nothing: the change exists for its audit entry.
+func (NoteKeyExport) apply(*txn) error { return nil }
 
 // isEmergency reports whether the rollover goes through rollover.Emergency.
 func (b RollKeys) isEmergency(state *policy.State) bool {

@@ -89,10 +89,6 @@ func (b PutDraft) subject() string {
 }
 
 func (b PutDraft) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	title := strings.TrimSpace(b.Title)
 	if title == "" || len(title) > policy.MaxComment || strings.ContainsAny(title, "\r\n") {
 		return apierr.Errorf(apierr.Invalid, "a draft needs a one-line title of at most %d bytes", policy.MaxComment)
@@ -170,10 +166,6 @@ func (tx *txn) checkDraftIfMatch(v policy.Draft) error {
 }
 
 func (b ReviewDraft) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	v, err := tx.openDraft(b.ID)
 	if err != nil {
 		return err
@@ -203,10 +195,6 @@ func (b ReviewDraft) apply(tx *txn) error {
 }
 
 func (b PublishDraft) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	v, body, _, err := tx.publishableDraft(b.ID)
 	if err != nil {
 		return err
@@ -309,10 +297,6 @@ func (tx *txn) checkDraftConflicts(v policy.Draft, after *policy.State) error {
 }
 
 func (b CloseDraft) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	v, err := tx.openDraft(b.ID)
 	if err != nil {
 		return err

@@ -89,10 +89,6 @@ type auditedDrill struct {
 const missedAfter = int64(10 * time.Minute)
 
 func (b StartDrill) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	o, ok := tx.DrillPlans.Get(b.Plan)
 	if !ok {
 		return apierr.Errorf(apierr.NotFound, "there is no drill plan %q", b.Plan)
@@ -166,10 +162,6 @@ func (tx *txn) unfinishedDrills() (n int) {
 }
 
 func (b StepDrill) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
@@ -284,10 +276,6 @@ func (tx *txn) pruneDrills() {
 }
 
 func (b SettleDrill) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
@@ -301,10 +289,6 @@ func (b SettleDrill) apply(tx *txn) error {
 }
 
 func (b JudgeDrill) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
@@ -313,10 +297,6 @@ func (b JudgeDrill) apply(tx *txn) error {
 }
 
 func (b ApproveDrill) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
@@ -330,10 +310,6 @@ func (b ApproveDrill) apply(tx *txn) error {
 }
 
 func (b AbortDrill) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
@@ -350,10 +326,6 @@ func (b AbortDrill) apply(tx *txn) error {
 }
 
 func (b NoteSchedules) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	for _, name := range b.Plans {
 		if o, ok := tx.DrillPlans.Get(name); ok && o.Spec.Schedule != nil && !tx.Schedules.Has(name) && !tx.Cluster.SchedulesPaused {
 			tx.Schedules.Set(name, tx.Clock)
@@ -374,10 +346,6 @@ func (b NoteSchedules) apply(tx *txn) error {
 }
 
 func (b PutReport) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	v := b.Report
 	if v.ID == "" || tx.Reports.Has(v.ID) {
 		return apierr.Errorf(apierr.Conflict, "cannot store the drill or failover report: its ID is empty, or there is a report %q already", v.ID)

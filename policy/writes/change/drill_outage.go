@@ -48,10 +48,6 @@ type DetectOutage struct {
 }
 
 func (b DetectOutage) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err

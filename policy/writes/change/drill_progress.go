@@ -20,10 +20,6 @@ type NoteProgress struct {
 }
 
 func (b NoteProgress) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err

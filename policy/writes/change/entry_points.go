@@ -17,10 +17,6 @@ type RecordEntryPoints struct {
 }
 
 func (b RecordEntryPoints) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	for _, key := range slices.Sorted(maps.Keys(b.Found)) {
 		found := b.Found[key]
 		was, known := tx.EntryPoints.Get(key)
@@ -49,10 +45,6 @@ type DismissBypass struct {
 }
 
 func (b DismissBypass) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	before := tx.EntryPoints.Len()
 	for _, key := range []string{policy.HostEntry + b.Name, policy.ZoneEntry + b.Name} {
 		if p, _ := tx.EntryPoints.Get(key); p.Elsewhere != "" {

@@ -30,10 +30,6 @@ type SkipStep struct {
 }
 
 func (b StartFailover) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	r, err := drill.RealRun(tx.State, b.Plan)
 	if err != nil {
 		return err
@@ -77,19 +73,15 @@ func (tx *txn) grantOverrides(r *policy.Drill) error {
 }
 
 func (b RetryStep) apply(tx *txn) error {
-	return tx.resumeFailover(b, b.ID, drill.Decision{Step: b.Step, Force: b.Force})
+	return tx.resumeFailover(b.ID, drill.Decision{Step: b.Step, Force: b.Force})
 }
 
 func (b SkipStep) apply(tx *txn) error {
-	return tx.resumeFailover(b, b.ID, drill.Decision{Step: b.Step, Skip: true})
+	return tx.resumeFailover(b.ID, drill.Decision{Step: b.Step, Skip: true})
 }
 
-// resumeFailover applies the decision in body b to a paused run.
-func (tx *txn) resumeFailover(b Body, id string, d drill.Decision) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
+// resumeFailover applies a decision to a paused run.
+func (tx *txn) resumeFailover(id string, d drill.Decision) error {
 	r, err := tx.activeDrill(id)
 	if err != nil {
 		return err

@@ -50,9 +50,6 @@ func (b PutLatency) scopes(_, _ *policy.State) (list []string) {
 }
 
 func (b PutLatency) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	return b.store(tx, false)
 }
 
@@ -63,9 +60,6 @@ type RecordBeacons struct {
 }
 
 func (b RecordBeacons) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	return PutLatency{Measurements: b.Measurements}.store(tx, true)
 }
 
@@ -183,10 +177,6 @@ func (b PutLoad) scopes(_, _ *policy.State) (list []string) {
 }
 
 func (b PutLoad) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	var p apierr.Problems
 	checkCount(&p, "/loads", len(b.Loads))
 	seen := make(map[string]int, len(b.Loads))
@@ -270,10 +260,6 @@ func checkAge(p *apierr.Problems, at string, age, limit units.Duration) {
 type ExpireMeasured struct{}
 
 func (b ExpireMeasured) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	var old []string
 	for target, l := range tx.Loads.All {
 		if l.ExpiresAt() <= tx.Clock {

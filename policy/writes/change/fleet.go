@@ -199,5 +199,5 @@ func (tx *txn) removeServer(fleet string, b DeleteEndpoint) error {
 	}
 
 	tx.leaving = true
-	return b.apply(tx)
+	return tx.run(b)
 }

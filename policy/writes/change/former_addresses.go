@@ -138,10 +138,6 @@ type KeepAddress struct {
 }
 
 func (b KeepAddress) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	former, ok := tx.FormerAddresses.Get(b.Host)
 	if !ok {
 		return apierr.Errorf(apierr.NotFound, "%q is not a former address of a node; see meridian cluster check", b.Host)

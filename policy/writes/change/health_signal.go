@@ -20,10 +20,6 @@ type PutSignal struct {
 func (b PutSignal) scopes(s, _ *policy.State) []string { return signalScopes(s, b.Name) }
 
 func (b PutSignal) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	v := policy.Signal{
 		Name: b.Name, Status: b.Status, Reason: strings.TrimSpace(tx.change.Reason), Actor: tx.change.Actor, At: tx.Clock, MaxAge: b.MaxAge,
 	}
@@ -67,9 +63,6 @@ type DeleteSignal struct {
 func (b DeleteSignal) scopes(s, _ *policy.State) []string { return signalScopes(s, b.Name) }
 
 func (b DeleteSignal) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if !tx.Signals.Has(b.Name) {
 		return apierr.Errorf(apierr.NotFound, "there is no signal %q; list them with meridian get signals", b.Name)
 	}

@@ -22,10 +22,6 @@ const (
 )
 
 func (b RecordResolutions) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	for _, r := range b.Resolutions {
 		if tx.Resolutions.Has(r.Name.Key()) || tx.Resolutions.Len() < maxResolutions {
 			r.At, r.Failing = min(r.At, tx.Clock), min(r.Failing, tx.Clock)

@@ -24,6 +24,7 @@ func init() {
 	declare("member.put", 1, traits[PutMember]{
 		levelOf: PutMember.level,
 		subject: func(b PutMember) string { return "member/" + b.ID },
+		flags:   legacyLevel,
 	})
 	declare("member.delete", 1, traits[DeleteMember]{
 		subject: func(b DeleteMember) string { return "member/" + b.ID },
@@ -51,7 +52,7 @@ func init() {
 	declare("rekey.step", 1, traits[StepRekey]{
 		level:   feature.MemberKeys,
 		subject: func(b StepRekey) string { return "rekey/" + string(b.To) },
-		flags:   alwaysAudited,
+		flags:   alwaysAudited | legacyLevel,
 	})
 	declare("rekey.reseal", 1, traits[ResealValues]{level: feature.MemberKeys, flags: unaudited})
 
@@ -70,7 +71,12 @@ func init() {
 	declare("schedules.resume", 1, traits[ResumeSchedules]{level: feature.Bypasses, flags: alwaysAudited})
 
 	// Changes that hold others.
-	declare("batch", 1, traits[Batch]{levelOf: Batch.level, scopes: checkedInside, urgent: Batch.urgent, flags: draftable})
+	declare("batch", 1, traits[Batch]{
+		levelOf: Batch.level,
+		scopes:  checkedInside,
+		urgent:  Batch.urgent,
+		flags:   draftable | legacyLevel,
+	})
 	declare("stage.chunk", 1, traits[StageChunk]{scopes: checkedInside, flags: unaudited})
 	declare("stage.commit", 1, traits[CommitStaged]{scopes: checkedInside, flags: grows})
 
@@ -90,27 +96,28 @@ func init() {
 	declare("zone.fetch", 1, traits[RecordFetches]{
 		level:  feature.Zones,
 		urgent: always,
-		flags:  grows | unaudited | removesNames,
+		flags:  grows | unaudited | removesNames | legacyLevel,
 	})
 	declare("zone.update", 1, traits[UpdateZone]{
 		level:   feature.Zones,
 		subject: func(b UpdateZone) string { return "zone/" + b.Zone.String() },
 		urgent:  UpdateZone.urgent,
-		flags:   grows,
+		flags:   grows | legacyLevel,
 	})
 	declare("secondary.refresh", 1, traits[RefreshZone]{
 		level:   feature.Zones,
 		subject: func(b RefreshZone) string { return secondaryPrefix + b.Zone.String() },
+		flags:   legacyLevel,
 	})
 	declare("secondary.remove", 1, traits[RemoveSecondary]{
 		level:   feature.Zones,
 		subject: func(b RemoveSecondary) string { return secondaryPrefix + b.Zone.String() },
-		flags:   removesNames,
+		flags:   removesNames | legacyLevel,
 	})
 	declare("catalog.approve", 1, traits[ApproveCatalog]{
 		level:   feature.Zones,
 		subject: func(b ApproveCatalog) string { return secondaryPrefix + b.Catalog.String() },
-		flags:   removesNames,
+		flags:   removesNames | legacyLevel,
 	})
 	declare("catalog.admit", 1, traits[AdmitMember]{
 		level:   feature.Grants,
@@ -125,12 +132,14 @@ func init() {
 	declare("tsig.edit", 1, traits[EditTSIGKey]{
 		level:   feature.Zones,
 		subject: func(b EditTSIGKey) string { return tsigPrefix + b.Name.String() },
+		flags:   legacyLevel,
 	})
 	declare("tsig.delete", 1, traits[DeleteTSIGKey]{
 		level:   feature.Zones,
 		subject: func(b DeleteTSIGKey) string { return tsigPrefix + b.Name.String() },
+		flags:   legacyLevel,
 	})
-	declare("cookies.roll", 1, traits[RollCookies]{flags: unaudited}) // the leader waits for feature.Cookies
+	declare("cookies.roll", 1, traits[RollCookies]{flags: unaudited})
 	declare("certificate.claim", 1, traits[ClaimCertificate]{
 		level:   feature.Zones,
 		subject: func(b ClaimCertificate) string { return "certificate/" + b.ID },
@@ -138,6 +147,7 @@ func init() {
 	declare("certificate.finish", 1, traits[FinishCertificate]{
 		level:   feature.Zones,
 		subject: func(b FinishCertificate) string { return "certificate/" + b.ID },
+		flags:   legacyLevel,
 	})
 
 	// DNSSEC.
@@ -151,18 +161,18 @@ func init() {
 		level:   feature.Zones,
 		subject: func(b RollKeys) string { return "zone/" + b.Zone.String() },
 		scopes:  subjectScope,
-		flags:   draftable,
+		flags:   draftable | legacyLevel,
 	})
 	declare("dnssec.foreign", 1, traits[EditForeignKeys]{
 		level:   feature.Zones,
 		subject: func(b EditForeignKeys) string { return "zone/" + b.Zone.String() },
-		flags:   skipsKeyReview,
+		flags:   skipsKeyReview | legacyLevel,
 	})
 	declare("dnssec.unsign", 1, traits[UnsignZone]{
 		level:   feature.Zones,
 		subject: func(b UnsignZone) string { return "zone/" + b.Zone.String() },
 		scopes:  subjectScope,
-		flags:   draftable,
+		flags:   draftable | legacyLevel,
 	})
 	declare("dnssec.export", 1, traits[NoteKeyExport]{
 		level:   feature.Guards,
@@ -174,25 +184,25 @@ func init() {
 		subject: func(b OverrideSigningWait) string { return "zone/" + b.Zone.String() },
 		flags:   skipsKeyReview,
 	})
-	declare("dnssec.step", 1, traits[StepSignings]{level: feature.Zones})
+	declare("dnssec.step", 1, traits[StepSignings]{level: feature.Zones, flags: legacyLevel})
 
 	// The configuration.
 	declare("config.put", 1, traits[PutConfig]{
 		levelOf: PutConfig.level,
 		scopes:  configScopes,
-		flags:   grows | batchable | scopedByDiff,
+		flags:   grows | batchable | scopedByDiff | legacyLevel,
 	})
 	declare("object.put", 1, traits[PutObject]{
 		levelOf: PutObject.level,
 		subject: PutObject.subject,
 		scopes:  objectScopes,
-		flags:   grows | batchable,
+		flags:   grows | batchable | legacyLevel,
 	})
 	declare("object.delete", 1, traits[DeleteObject]{
 		levelOf: DeleteObject.level,
 		subject: DeleteObject.subject,
 		scopes:  objectScopes,
-		flags:   batchable | removesNames,
+		flags:   batchable | removesNames | legacyLevel,
 	})
 	declare("endpoint.put", 1, traits[PutEndpoint]{
 		levelOf: PutEndpoint.level,
@@ -261,7 +271,7 @@ func init() {
 		levelOf: PutControl.level,
 		subject: func(b PutControl) string { return b.Target },
 		scopes:  PutControl.scopes,
-		flags:   batchable | movesClients,
+		flags:   batchable | movesClients | legacyLevel,
 	})
 	declare("control.delete", 1, traits[DeleteControl]{
 		levelOf: DeleteControl.level,
@@ -286,6 +296,7 @@ func init() {
 		level:   feature.Health,
 		subject: func(b ResumeEndpoint) string { return b.Endpoint },
 		scopes:  subjectScope,
+		flags:   legacyLevel,
 	})
 	declare("signal.put", 1, traits[PutSignal]{level: feature.Health, scopes: PutSignal.scopes, flags: unaudited})
 	declare("signal.delete", 1, traits[DeleteSignal]{
@@ -294,7 +305,7 @@ func init() {
 		scopes:  DeleteSignal.scopes,
 	})
 	declare("resolutions.record", 1, traits[RecordResolutions]{level: feature.Roles, flags: unaudited})
-	declare("promotions.adopt", 1, traits[AdoptPromotions]{level: feature.Promotions, flags: unaudited})
+	declare("promotions.adopt", 1, traits[AdoptPromotions]{level: feature.Promotions, flags: unaudited | legacyLevel})
 	declare("primaries.step", 1, traits[StepPrimaries]{level: feature.Roles, flags: unaudited})
 	declare("switchover.failed", 1, traits[FailSwitchover]{level: feature.Roles, flags: unaudited})
 	declare("entries.record", 1, traits[RecordEntryPoints]{level: feature.Bypasses, flags: unaudited})

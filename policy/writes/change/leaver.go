@@ -144,10 +144,6 @@ type EndAccess struct {
 }
 
 func (b EndAccess) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	h, err := HoldingsOf(tx.State, b.Actor, tx.Clock)
 	if err != nil {
 		return err

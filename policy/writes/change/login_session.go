@@ -15,10 +15,6 @@ type PutSession struct {
 }
 
 func (b PutSession) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	s := b.Session
 	s.Person = tx.change.Person
 	s.CreatedAt, s.SeenAt = tx.Clock, tx.Clock
@@ -33,10 +29,6 @@ type CopySession struct {
 }
 
 func (b CopySession) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	s, ok := tx.Sessions.Get(b.From)
 	if !ok || s.ExpiresAt(tx.Clock) <= tx.Clock {
 		return apierr.Errorf(apierr.Conflict, "the session that approved the code has ended; run meridian login again")
@@ -100,10 +92,6 @@ type TouchSessions struct {
 }
 
 func (b TouchSessions) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	for _, id := range b.IDs {
 		if s, ok := tx.Sessions.Get(id); ok {
 			s.SeenAt = tx.Clock
@@ -119,9 +107,6 @@ type DeleteSession struct {
 }
 
 func (b DeleteSession) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	tx.Sessions.Delete(b.ID)
 	return nil
 }

@@ -56,9 +56,6 @@ type PutMemberKey struct {
 }
 
 func (b PutMemberKey) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if !tx.Members.Has(b.ID) {
 		return apierr.Errorf(apierr.NotFound, "there is no member with id %q", b.ID)
 	}

@@ -15,9 +15,6 @@ type PutNotified struct {
 }
 
 func (b PutNotified) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if len(b.Upto) > notification.MaxReceivers {
 		return apierr.Errorf(apierr.Invalid, "cannot record the delivery progress of notifications: there are %d receivers; the limit is %d", len(b.Upto), notification.MaxReceivers)
 	}
@@ -62,9 +59,6 @@ type PutIncidents struct {
 }
 
 func (b PutIncidents) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if len(b.Keys) > notification.MaxIncidents {
 		return apierr.Errorf(apierr.Invalid, "cannot record the open incidents of a notification receiver: there are %d incidents; the limit is %d", len(b.Keys), notification.MaxIncidents)
 	}
@@ -90,10 +84,6 @@ type PutReceiverFailure struct {
 }
 
 func (b PutReceiverFailure) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	switch {
 	case b.Error == "":
 		tx.FailingReceivers.Delete(b.Receiver)

@@ -23,9 +23,6 @@ func (b PutOIDC) level() int {
 }
 
 func (b PutOIDC) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}

@@ -104,10 +104,6 @@ func (b DeleteEndpoint) apply(tx *txn) error {
 
 // poolOfEndpoint checks the preconditions of a change to one endpoint, and returns the endpoint's pool.
 func (tx *txn) poolOfEndpoint(b Body, pool, endpoint string) (stored policy.Object[policy.Pool], err error) {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return stored, err
-	}
-
 	stored, ok := tx.Pools.Get(pool)
 	if !ok {
 		return stored, apierr.Errorf(apierr.NotFound, "there is no pool %q", pool)

@@ -19,9 +19,6 @@ type StepPrimaries struct {
 }
 
 func (b StepPrimaries) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	tx.updatePrimaries(b.Pools)
 	tx.advanceHandovers(b.Pools, b.Call)
 	return nil
@@ -74,9 +71,6 @@ type FailSwitchover struct {
 }
 
 func (b FailSwitchover) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if h, ok := tx.Handovers.Get(b.Pool); ok && h.Call == b.Call && b.Call != "" {
 		h.Problem, h.Why = tx.Explain(message.Coded("switchover-failed", "%s", b.Problem))
 		tx.Handovers.Set(b.Pool, h)

@@ -4,5 +4,5 @@ package change
 // reason in its envelope lists their destinations and the names of their secrets.
 type NoteTrial struct{}
 
-// apply only checks the feature level: the change exists for its audit entry.
-func (b NoteTrial) apply(tx *txn) error { return CheckFeatureLevel(tx.State, b) }
+// apply does nothing: the change exists for its audit entry.
+func (NoteTrial) apply(*txn) error { return nil }

@@ -31,7 +31,7 @@ func (b ExpireEndpoint) apply(tx *txn) error {
 	}
 
 	tx.automatic, tx.skipReview, tx.leaving = true, true, true
-	if err := (DeleteEndpoint{Pool: b.Pool, Name: b.Name}).apply(tx); err != nil {
+	if err := tx.run(DeleteEndpoint{Pool: b.Pool, Name: b.Name}); err != nil {
 		return err
 	}
 	return tx.checkEmptied(tx.base, false)

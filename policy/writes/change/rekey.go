@@ -17,9 +17,6 @@ type StartRekey struct {
 }
 
 func (b StartRekey) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if err := b.check(tx.State); err != nil {
 		return err
 	}
@@ -37,7 +34,7 @@ func (b StartRekey) apply(tx *txn) error {
 	tx.Cluster.Rekey = &policy.Rekey{
 		Generation: tx.Cluster.Generation() + 1, Step: policy.RekeyMembers, StartedBy: tx.change.Actor, StartedAt: tx.Clock,
 	}
-	if err := b.Token.apply(tx); err != nil {
+	if err := tx.run(b.Token); err != nil {
 		return err
 	}
 

@@ -45,10 +45,6 @@ func NextReseal(s *policy.State, reseal func(name string, sealed []byte) []byte)
 }
 
 func (b ResealValues) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	w := sealedWalker{replace: func(_ string, sealed []byte) []byte { return b.Values[sealedID(sealed)] }}
 	w.walk(tx.State)
 	return nil

@@ -57,9 +57,6 @@ func (b Restore) UncompressedSize() int { return b.Size }
 func NeverConfigured(s *policy.State) bool { return s.NextID == 0 }
 
 func (b Restore) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil && !onlyRegistrationsSince(tx.base, *tx.change.IfMatch) {
 		return err
 	}

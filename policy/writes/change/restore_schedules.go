@@ -23,10 +23,6 @@ func (tx *txn) pauseSchedules(from *policy.State) {
 type ResumeSchedules struct{}
 
 func (b ResumeSchedules) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	if !tx.Cluster.SchedulesPaused {
 		tx.warnf("scheduled drills were not paused")
 	}

@@ -103,9 +103,6 @@ func (Rollback) scopes(before, after *policy.State) []string {
 }
 
 func (b Rollback) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}

@@ -15,9 +15,6 @@ type PutSwitch struct {
 }
 
 func (b PutSwitch) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if err := apierr.CheckLabel(b.Name); err != nil {
 		return apierr.Errorf(apierr.Invalid, "%v", err)
 	}
@@ -51,9 +48,6 @@ type DeleteSwitch struct {
 }
 
 func (b DeleteSwitch) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if !tx.Switches.Has(b.Name) {
 		return apierr.Errorf(apierr.NotFound, "there is no switch %q; it was never set, or was deleted", b.Name)
 	}

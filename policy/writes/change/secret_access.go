@@ -19,10 +19,6 @@ type BindSecret struct {
 }
 
 func (b BindSecret) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	secret, ok := tx.Secrets.Get(b.Name)
 	if !ok {
 		return apierr.Errorf(apierr.NotFound, "there is no secret %q", b.Name)

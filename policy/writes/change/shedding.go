@@ -13,10 +13,6 @@ type StepShedding struct {
 }
 
 func (b StepShedding) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	for _, target := range b.Released {
 		tx.Sheds.Delete(target)
 	}

@@ -89,7 +89,7 @@ func (tx *txn) sketch(b Body) (err error) {
 		v.Parts = slices.DeleteFunc(slices.Clone(v.Parts), func(p Part) bool { return isControl(p.Body) })
 		return v.apply(tx)
 	default:
-		return b.apply(tx)
+		return tx.run(b)
 	}
 
 	if err != nil || !MayGrow(inner) {

@@ -31,10 +31,6 @@ func (b RememberLogs) level() int {
 }
 
 func (b RememberLogs) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	endpoints := tx.EndpointsByName()
 	for _, log := range b.Logs {
 		source := feed.Source{Target: log.Target, Log: log.Log, Sidecar: log.Sidecar}
@@ -51,10 +47,6 @@ type ForgetSource struct {
 }
 
 func (b ForgetSource) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	source, ok := tx.KnownSource(b.ID)
 	if !ok {
 		return apierr.Errorf(apierr.NotFound, "there is no source %q; list them with meridian get sources", b.ID)
@@ -132,10 +124,6 @@ type RetractLoad struct {
 }
 
 func (b RetractLoad) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	target, err := tx.loadTarget(b.Target)
 	if err == nil {
 		err = feed.CheckLoad(b.Above)

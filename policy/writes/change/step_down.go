@@ -5,5 +5,5 @@ type NoteStepDown struct {
 	Leader string `json:"leader"` // the label of the node that took over
 }
 
-// apply only checks the feature level: the change exists for its audit entry.
-func (b NoteStepDown) apply(tx *txn) error { return CheckFeatureLevel(tx.State, b) }
+// apply does nothing: the change exists for its audit entry.
+func (NoteStepDown) apply(*txn) error { return nil }

@@ -30,10 +30,6 @@ func (b ConfirmStopped) subject() string {
 }
 
 func (b ConfirmStopped) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	for _, n := range b.Nodes {
 		stop, err := tx.newStop(n.ID)
 		if err != nil {
@@ -57,10 +53,6 @@ type ReportShutdown struct {
 }
 
 func (b ReportShutdown) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	stop, err := tx.newStop(b.ID)
 	if err != nil {
 		return err
@@ -79,10 +71,6 @@ type EndStop struct {
 }
 
 func (b EndStop) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	if stop, ok := tx.Stops.Get(b.ID); ok && stop.Index == b.Index {
 		tx.Stops.Delete(b.ID)
 	}

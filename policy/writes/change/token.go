@@ -29,9 +29,6 @@ func (b PutToken) level() int {
 }
 
 func (b PutToken) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if err := policy.CheckTokenRole(tx.Feature, b.Role); err != nil {
 		return err
 	}
@@ -138,10 +135,6 @@ type TouchToken struct {
 }
 
 func (b TouchToken) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	if t, ok := tx.Tokens.Get(b.ID); ok {
 		t.UsedAt = tx.Clock
 		tx.Tokens.Set(t.ID, t)
@@ -174,9 +167,6 @@ type DeleteToken struct {
 }
 
 func (b DeleteToken) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if !tx.Tokens.Has(b.ID) {
 		return apierr.Errorf(apierr.NotFound, "there is no token %q", b.ID)
 	}

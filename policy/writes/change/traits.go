@@ -11,7 +11,7 @@ import (
 // traits describes the kind of change whose bodies have the type B. Without any, a kind is audited, is forbidden to callers
 // with scopes, and can be in no batch or draft.
 type traits[B Body] struct {
-	// level is the feature level that every body needs. Only the oldest kinds have none.
+	// level is the feature level below which every body is refused. Only the oldest kinds have none.
 	level int
 	// levelOf takes the place of level if that depends on the body.
 	levelOf func(B) int
@@ -51,6 +51,9 @@ const (
 	// skipsKeyReview exempts a change to DNSSEC keys from the review rules for rollovers. No draft can hold it, so it would
 	// be forbidden for good.
 	skipsKeyReview
+	// legacyLevel marks a kind whose level Apply does not check first, because released versions check it later or leave it
+	// to the proposer, and their results are in the states of running clusters. No new kind has it.
+	legacyLevel
 )
 
 // has reports whether f includes all the flags in want.

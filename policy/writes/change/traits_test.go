@@ -1,6 +1,7 @@
 package change
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -46,4 +47,21 @@ func TestNewKindsHaveLevel(t *testing.T) {
 		"batch", "cluster.init", "cluster.recover", "control.delete", "control.expire", "control.put", "cookies.roll",
 		"feature.raise", "member.delete", "member.put", "secret.delete", "secret.put", "stage.chunk", "stage.commit",
 		"verdicts.record", "zone.delete", "zone.edit", "zone.put")
+}
+
+// Apply refuses a change below the level in its declaration.
+func TestApplyChecksDeclaredLevel(t *testing.T) {
+	s := startCluster(t).s
+	for _, c := range sampleChanges(t) {
+		level := requiredLevel(c.Body)
+		if level == 0 || kindOf(c.Body).has(legacyLevel) {
+			continue
+		}
+
+		s.Feature = level - 1
+		_, o, err := Apply(s, s.Index+1, Change{Body: c.Body})
+		if want := fmt.Sprint("needs feature level ", level); err != nil || !strings.Contains(outcomeText(o), want) {
+			t.Errorf("%s at level %d: got %q and the error %v, want %q", KindOf(c.Body), s.Feature, outcomeText(o), err, want)
+		}
+	}
 }

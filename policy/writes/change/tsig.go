@@ -17,10 +17,6 @@ type PutTSIGKey struct {
 }
 
 func (b PutTSIGKey) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	k := b.Key
 	switch {
 	case tx.TSIGKeys.Has(k.Name.Key()):

@@ -12,9 +12,6 @@ type PutUser struct {
 }
 
 func (b PutUser) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if err := apierr.CheckLabel(b.Name); err != nil {
 		return apierr.Errorf(apierr.Invalid, "%v", err)
 	}
@@ -74,10 +71,6 @@ type UpdateUser struct {
 }
 
 func (b UpdateUser) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
-
 	u, ok := tx.Users.Get(b.Name)
 	if !ok {
 		return apierr.Errorf(apierr.NotFound, "there is no user %q", b.Name)
@@ -117,9 +110,6 @@ type DeleteUser struct {
 }
 
 func (b DeleteUser) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	if !tx.Users.Delete(b.Name) {
 		return apierr.Errorf(apierr.NotFound, "there is no user %q", b.Name)
 	}

@@ -20,9 +20,6 @@ type RaiseSerials struct {
 }
 
 func (b RaiseSerials) apply(tx *txn) error {
-	if err := CheckFeatureLevel(tx.State, b); err != nil {
-		return err
-	}
 	edition.Refresh(tx.State, b.Services, b.All)
 	if b.SignAt != 0 {
 		edition.RenewSignatures(tx.State, b.SignAt)
