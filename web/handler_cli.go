@@ -124,7 +124,7 @@ func (s *server) readCode(c *gin.Context) (string, *login.Request) {
 		return "", nil
 	}
 
-	request, refusal := s.callCodeHolder(c.Request.Context(), codeCall{Code: code})
+	request, refusal := s.callCodeHolder(c.Request.Context(), LoginCodeCall{Code: code})
 	if refusal != nil {
 		s.refuseCode(c, refusal)
 		return "", nil
@@ -165,7 +165,7 @@ func (s *server) ApproveCLILogin(c *gin.Context) {
 	}
 
 	ctx := context.WithoutCancel(c.Request.Context())
-	_, _ = s.callCodeHolder(ctx, codeCall{Code: code, Used: true}) // otherwise it expires
+	_, _ = s.callCodeHolder(ctx, LoginCodeCall{Code: code, Used: true}) // otherwise it expires
 	written := s.awaitPublication(c, out)
 
 	if session, _ := s.cfg.Node.State().Sessions.Get(request.Session); out.Replayed && session.Actor() != who.actor {

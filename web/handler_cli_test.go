@@ -33,12 +33,17 @@ func newCLILab(t *testing.T) *cliLab {
 	l.node = l.site.cfg.Node.(*webtest.Node)
 
 	issuer := New(Config{Node: l.node, Log: l.site.cfg.Log, Now: func() time.Time { return l.now }})
-	l.site.cfg.CallLoginCodes = func(ctx context.Context, call any) ([]json.RawMessage, []string) {
-		if l.lossy && call.(codeCall).Used {
+	l.site.cfg.CallLoginCodes = func(ctx context.Context, call LoginCodeCall) ([]LoginCodeReply, []string) {
+		if l.lossy && call.Used {
 			return nil, []string{"ns2"}
 		}
-		reply, _ := issuer.ServeLoginCodes(ctx, "", compactJSON(call))
-		return []json.RawMessage{reply}, nil
+		reply, _ := issuer.ServeLoginCodes(ctx, "", call)
+
+		var received LoginCodeReply // replies travel as JSON
+		if err := json.Unmarshal(compactJSON(reply), &received); err != nil {
+			t.Error(err)
+		}
+		return []LoginCodeReply{received}, nil
 	}
 
 	l.cli = newBrowser(t, issuer.server)

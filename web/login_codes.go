@@ -2,30 +2,28 @@ package web
 
 import (
 	"context"
-	"encoding/json"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/web/internal/login"
 )
 
-// A codeCall asks another node for the request that a login code stands for, or tells it that the code is used.
-type codeCall struct {
+// A LoginCodeCall asks another node for the request that a login code stands for, or tells it that the code is used.
+type LoginCodeCall struct {
 	Code string `json:"code"`
 	Used bool   `json:"used,omitempty"`
 }
 
+// A LoginCodeReply is the request that the code stands for, or nil if the node did not issue that code.
+type LoginCodeReply = *login.Request
+
 // ServeLoginCodes answers a call that another node has made through [Config.CallLoginCodes].
-func (h *Handler) ServeLoginCodes(_ context.Context, _ string, body []byte) ([]byte, error) {
-	var call codeCall
-	if err := json.Unmarshal(body, &call); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
-	}
-	return json.Marshal(h.server.answerCodeCall(call))
+func (h *Handler) ServeLoginCodes(_ context.Context, _ string, call LoginCodeCall) (LoginCodeReply, error) {
+	return h.server.answerCodeCall(call), nil
 }
 
 // answerCodeCall returns this node's request with the call's code, or nil.
-func (s *server) answerCodeCall(call codeCall) *login.Request {
+func (s *server) answerCodeCall(call LoginCodeCall) *login.Request {
 	r := s.logins.codes.Find(call.Code, s.cfg.Now())
 	if call.Used {
 		s.logins.codes.Remove(call.Code)
@@ -35,20 +33,19 @@ func (s *server) answerCodeCall(call codeCall) *login.Request {
 
 // callCodeHolder makes a call to whichever node issued its code, and returns the code's request. The browser and the
 // command line need not reach the same node.
-func (s *server) callCodeHolder(ctx context.Context, call codeCall) (*login.Request, *apierr.Error) {
+func (s *server) callCodeHolder(ctx context.Context, call LoginCodeCall) (*login.Request, *apierr.Error) {
 	if r := s.answerCodeCall(call); r != nil {
 		return r, nil
 	}
 
-	var replies []json.RawMessage
+	var replies []LoginCodeReply
 	var silent []string
 	if s.cfg.CallLoginCodes != nil {
 		replies, silent = s.cfg.CallLoginCodes(ctx, call)
 	}
 
-	for _, reply := range replies {
-		var r *login.Request
-		if json.Unmarshal(reply, &r) == nil && r != nil {
+	for _, r := range replies {
+		if r != nil {
 			return r, nil
 		}
 	}

@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"log/slog"
 	"net"
 	"net/http"
@@ -48,9 +47,9 @@ type Config struct {
 
 	LocalToken string // makes its holder an admin, but only on a Unix socket; may be empty
 
-	// CallLoginCodes sends call, as JSON, to [Handler.ServeLoginCodes] on the other nodes. It returns their replies, and the
+	// CallLoginCodes sends call to [Handler.ServeLoginCodes] on the other nodes. It returns their replies, and the
 	// names of those that gave none. It may be nil.
-	CallLoginCodes func(ctx context.Context, call any) (replies []json.RawMessage, silent []string)
+	CallLoginCodes func(ctx context.Context, call LoginCodeCall) (replies []LoginCodeReply, silent []string)
 
 	Leaderless func() time.Duration // returns for how long the node has had no leader, or 0; may be nil
 	UnderChart bool                 // the node is a pod of the Helm chart, which has no sudo

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
@@ -92,18 +91,18 @@ func (n *Node) newAPIServer() *http.Server {
 		Fits: n.admission.Check, CallLoginCodes: n.callLoginCodes, Leaderless: n.leaders.Leaderless, BackupKeys: n.dir,
 		Edge: n.cfg.Edge, UnderChart: host.UnderChart(),
 	})
-	n.port.Register(loginCodesCall.Spec, handler.ServeLoginCodes)
+	peer.Handle(n.port, loginCodesCall, handler.ServeLoginCodes)
 
 	server := web.NewServer(handler)
 	web.LimitConns(server, web.ConnLimit(), n.registry)
 	return server
 }
 
-// loginCodesCall is the call in which nodes look for a code of meridian login. Package web owns its contents.
-var loginCodesCall = peer.Call[any, json.RawMessage]{Name: "login-codes"}
+// loginCodesCall is the call in which nodes look for a code of meridian login.
+var loginCodesCall = peer.Call[web.LoginCodeCall, web.LoginCodeReply]{Name: "login-codes"}
 
 // callLoginCodes implements [web.Config.CallLoginCodes].
-func (n *Node) callLoginCodes(ctx context.Context, call any) (replies []json.RawMessage, silent []string) {
+func (n *Node) callLoginCodes(ctx context.Context, call web.LoginCodeCall) (replies []web.LoginCodeReply, silent []string) {
 	others := find.Nodes(n.State(), n.peers.Self())
 	for _, r := range rpc.Broadcast(ctx, n.peers, others, rpc.SilentAfter, loginCodesCall, call, nil) {
 		if r.Err != nil {
