@@ -84,7 +84,7 @@ type octoNumber int
 func (n *octoNumber) UnmarshalYAML(v *yaml.Node) error {
 	i, err := strconv.ParseUint(v.Value, 10, 31)
 	if err != nil {
-		return fmt.Errorf("line %d: %q is not a number", v.Line, v.Value)
+		return fmt.Errorf("%q is not a number", v.Value) // the library adds the line
 	}
 	*n = octoNumber(i)
 	return nil
