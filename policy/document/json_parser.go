@@ -3,7 +3,6 @@ package document
 import (
 	"bytes"
 	"encoding/json"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -145,22 +144,12 @@ func (p *jsonParser) next(depth int) *yaml.Node {
 		n.Tag, n.Value = "!!null", p.readLiteral()
 	default:
 		n.Tag, n.Value = "!!int", p.readLiteral()
-		if !isYAMLInteger(n.Value) { // the encoder writes out a tag that it does not expect
+		if strings.ContainsAny(n.Value, ".eE") {
 			n.Tag = "!!float"
 		}
 	}
 
 	return n
-}
-
-// isYAMLInteger reports whether the YAML library reads a JSON number as an integer.
-func isYAMLInteger(number string) bool {
-	if strings.HasPrefix(number, "-") {
-		i, err := strconv.ParseInt(number, 10, 64)
-		return err == nil && i != 0
-	}
-	_, err := strconv.ParseUint(number, 10, 64)
-	return err == nil
 }
 
 // newNode returns a scalar node at the current position, reusing a released one if possible.
