@@ -70,20 +70,15 @@ func encodeJSON(v any, indent string) ([]byte, error) {
 // configYAML is toYAML for a configuration. It converts a few objects at a time, because the YAML encoder keeps about a
 // hundred times the size of its text in memory until it is closed.
 func configYAML(data []byte) ([]byte, error) {
-	dec := json.NewDecoder(bytes.NewReader(data))
-	_, _ = dec.Token() // the opening brace; data comes from encodeJSON, so it decodes
-	if !dec.More() {
+	members := objectMembers(data)
+	if len(members) == 0 {
 		return toYAML(data)
 	}
 
 	var out []byte
-	for dec.More() {
-		key, _ := dec.Token()
-		var value json.RawMessage
-		_ = dec.Decode(&value)
-
-		for i, part := range splitList(value) {
-			text, err := toYAML(fmt.Appendf(nil, `{%q:%s}`, key, part))
+	for _, m := range members {
+		for i, part := range splitList(m.value) {
+			text, err := toYAML(fmt.Appendf(nil, `{%q:%s}`, m.key, part))
 			if err != nil {
 				return nil, err
 			}
