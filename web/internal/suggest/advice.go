@@ -20,7 +20,7 @@ func FailoverNotes(before, after *policy.State) (list []string) {
 			list = append(list, o.Spec.Advice().String())
 		}
 	}
-	return shorten(list, "%d more monitors are new; meridian describe monitor/NAME shows their times")
+	return limitAdvice(list, "%d more monitors are new; meridian describe monitor/NAME shows their times")
 }
 
 // CertificateWarnings warns of monitors that a change makes verify certificates against IP addresses. Few certificates
@@ -38,7 +38,7 @@ func CertificateWarnings(before, after *policy.State) (list []string) {
 				"such as %s; set %s.%s to the name that clients use", name, now[name], m.Kind(), missingNameKey(m)))
 		}
 	}
-	return shorten(list, "%d more monitors verify certificates against addresses")
+	return limitAdvice(list, "%d more monitors verify certificates against addresses")
 }
 
 // verifiedAddresses returns, by monitor, one address against which it verifies a certificate.
@@ -92,8 +92,8 @@ func missingNameKey(m *monitor.Monitor) string {
 	return ""
 }
 
-// shorten replaces the lines beyond maxAdvice with their number, in the given format.
-func shorten(list []string, more string) []string {
+// limitAdvice replaces the lines beyond maxAdvice with their number, in the given format.
+func limitAdvice(list []string, more string) []string {
 	if len(list) <= maxAdvice+1 {
 		return list
 	}

@@ -60,8 +60,8 @@ func Edit(c Cluster, in api.EditOutline) (*EditSuggestion, error) {
 		}
 	}
 
-	ed.out.Notes = shorten(ed.out.Notes, "There are %d more steps like these.")
-	ed.out.Warnings = shorten(ed.out.Warnings, "there are %d more warnings")
+	ed.out.Notes = limitAdvice(ed.out.Notes, "There are %d more steps like these.")
+	ed.out.Warnings = limitAdvice(ed.out.Warnings, "there are %d more warnings")
 	out.Services = ed.affectedServices()
 	ed.warnOfSharing(out.Services)
 	ed.warnOfControls()

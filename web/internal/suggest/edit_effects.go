@@ -72,7 +72,7 @@ func (ed *editor) warnOfControls() {
 			list = append(list, ed.controlWarnings(c, moves)...)
 		}
 	}
-	ed.out.Warnings = append(ed.out.Warnings, shorten(list, "%d more drains are affected; see meridian get drains")...)
+	ed.out.Warnings = append(ed.out.Warnings, limitAdvice(list, "%d more drains are affected; see meridian get drains")...)
 }
 
 // controlWarnings warns of the servers that come under a control, and if it is left without any.

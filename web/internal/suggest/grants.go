@@ -23,7 +23,7 @@ func GrantWarnings(s *policy.State, grants []tsigkey.Grant) (list []string) {
 			list = append(list, fmt.Sprintf("no zone here holds %s, only zones below it; updates outside those zones are refused", g.Name))
 		}
 	}
-	return shorten(list, "%d more grants are in no zone")
+	return limitAdvice(list, "%d more grants are in no zone")
 }
 
 // holdsChallenge reports whether a zone holds the name of host's DNS challenge (RFC 8555, section 8.4).
