@@ -44,10 +44,10 @@ func weightedState(t *testing.T) *policy.State {
 	}
 
 	part := func(weight int, pool string) policy.Branch {
-		return policy.Branch{Steering: policy.Steering{Pool: pool}, Weight: &weight}
+		return policy.Branch{Pool: pool, Weight: &weight}
 	}
 	shared := func(iata string, b ...policy.Branch) policy.Branch {
-		return policy.Branch{Steering: policy.Steering{Weighted: b}, Place: &location.Place{IATA: iata}}
+		return policy.Branch{Weighted: b, Place: &location.Place{IATA: iata}}
 	}
 	for name, steer := range map[string]policy.Steering{
 		"pool":     {Pool: "us-2"},

@@ -29,11 +29,11 @@ type Config struct {
 	// ReadBuffer is the size of each UDP socket's receive buffer in bytes: 64 KiB to 1 GiB. Without `CAP_NET_ADMIN`,
 	// the kernel's own limit also applies. Default `4194304`.
 	ReadBuffer int           `json:"readBuffer,omitempty"`
-	TCP        TCPConfig     `json:"tcp,omitempty"`
+	TCP        TCPConfig     `json:"tcp"`
 	TLS        TLSConfig     `json:"tls,omitzero"`
-	RateLimit  RateLimit     `json:"rateLimit,omitempty"`
+	RateLimit  RateLimit     `json:"rateLimit"`
 	Signing    SigningConfig `json:"signing,omitzero"`
-	Chaos      ChaosConfig   `json:"chaos,omitempty"`
+	Chaos      ChaosConfig   `json:"chaos"`
 }
 
 // TCPConfig holds the limits on TCP connections, with and without TLS (RFC 7766, RFC 9210).

@@ -173,7 +173,7 @@ func (h *handoff) parseRequest(r *Request) (rcode int) {
 	bare, session, err := tsig.Accept(r.Packet, h.Keys, time.Now())
 	r.Msg, r.session = new(dns.Msg), session
 	if errors.Is(err, tsig.Malformed) || r.Msg.Unpack(bare) != nil || len(r.Msg.Question) != 1 {
-		r.Msg = &dns.Msg{MsgHdr: dns.MsgHdr{Id: binary.BigEndian.Uint16(r.Packet), Opcode: int(r.Packet[2] >> 3 & 0xf)}}
+		r.Msg = &dns.Msg{Id: binary.BigEndian.Uint16(r.Packet), Opcode: int(r.Packet[2] >> 3 & 0xf)}
 		return dns.RcodeFormatError
 	}
 

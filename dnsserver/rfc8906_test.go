@@ -40,7 +40,7 @@ func TestRFC8906OnAllTransports(t *testing.T) {
 		{"D-04", plain(func(q *dns.Msg) { q.AuthenticatedData = true }), 0, true, false},
 		{"D-05", plain(func(q *dns.Msg) { q.Zero = true }), 0, true, false},
 		{"D-06", plain(func(q *dns.Msg) { q.RecursionDesired = true }), 0, true, false},
-		{"D-07", &dns.Msg{MsgHdr: dns.MsgHdr{Id: 7, Opcode: 15}}, dns.RcodeNotImplemented, false, false},
+		{"D-07", &dns.Msg{Id: 7, Opcode: 15}, dns.RcodeNotImplemented, false, false},
 		{"D-09", edns(func(*dns.OPT) {}), 0, true, true},
 		{"D-10", edns(func(o *dns.OPT) { o.SetVersion(1) }), dns.RcodeBadVers, false, true},
 		{"D-11", edns(func(o *dns.OPT) { o.Option = append(o.Option, unknown) }), 0, true, true},
@@ -66,7 +66,7 @@ func TestRFC8906OnAllTransports(t *testing.T) {
 			o.Option = append(o.Option, &dns.EDNS0_COOKIE{Code: dns.EDNS0COOKIE, Cookie: "0102030405060708"}, &dns.EDNS0_NSID{Code: dns.EDNS0NSID},
 				&dns.EDNS0_EXPIRE{Code: dns.EDNS0EXPIRE, Empty: true}, &dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 1, Address: net.IPv4zero})
 		}), 0, true, true},
-		{"no question, with a cookie", &dns.Msg{MsgHdr: dns.MsgHdr{Id: 8}, Extra: edns(func(o *dns.OPT) {
+		{"no question, with a cookie", &dns.Msg{Id: 8, Extra: edns(func(o *dns.OPT) {
 			o.Option = append(o.Option, &dns.EDNS0_COOKIE{Code: dns.EDNS0COOKIE, Cookie: "0102030405060708"})
 		}).Extra}, 0, false, true},
 		{"outside", query("example.org", dns.TypeSOA), dns.RcodeRefused, false, false},

@@ -88,7 +88,7 @@ func (s *Server) newUDPWorker(socket *UDPSocket) (*udpWorker, error) {
 	}
 
 	b := new(udpBatch)
-	w := &udpWorker{worker: *s.newWorker(udp), poller: poller{socket: socket}, slot: s.views.register(), counters: s.metrics.newUDPCounters(), buffers: b}
+	w := &udpWorker{worker: *s.newWorker(udp), socket: socket, slot: s.views.register(), counters: s.metrics.newUDPCounters(), buffers: b}
 	if socket.LocalAddr().(*net.UDPAddr).IP.IsUnspecified() {
 		w.controlLen = maxControl
 	}

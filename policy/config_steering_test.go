@@ -13,7 +13,7 @@ import (
 // Services with equal branches share one copy, and a difference in any field gives a different SteeringID.
 func TestServicesShareTheirBranches(t *testing.T) {
 	list := func() []Branch {
-		return []Branch{{Steering: Steering{Pool: "a"}}, {Steering: Steering{Pool: "b"}}}
+		return []Branch{{Pool: "a"}, {Pool: "b"}}
 	}
 	s := NewState()
 	put := func(name dnszone.Name, b []Branch) SteeringID {
@@ -104,7 +104,7 @@ func TestSharedBranchesAreHashedAsStored(t *testing.T) {
 		} {
 			s, want := NewState(), uint64(0)
 			for name, lon := range map[string]float64{"a.example": 0, "b.example": math.Copysign(0, -1)} {
-				list := []Branch{{Steering: Steering{Pool: "a"}, Place: &location.Place{Lat: new(51.5), Lon: &lon}}, {Steering: Steering{Pool: "b"}}}
+				list := []Branch{{Pool: "a", Place: &location.Place{Lat: new(51.5), Lon: &lon}}, {Pool: "b"}}
 				put(s, name, &Service{Name: dnszone.MustName(name), Steer: Steering{Nearest: list}}, 1)
 				want += statehash.JSON(name, s.Services.Ref(name))
 			}

@@ -17,14 +17,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
-func ptrTo[T any](v T) *T { return &v }
-
 // goodConfig returns a valid configuration with regions, monitors, pools, a service and a safety rule.
 func goodConfig() *Config {
 	return &Config{
 		Regions: []Region{
 			{Name: "us-east", Place: &location.Place{IATA: "IAD"}, Provider: "aws", AZs: []string{"a", "b"}},
-			{Name: "eu", Place: &location.Place{Lat: ptrTo(50.11), Lon: ptrTo(8.68)}},
+			{Name: "eu", Place: &location.Place{Lat: new(50.11), Lon: new(8.68)}},
 		},
 		Monitors: []monitor.Monitor{
 			{Name: "web", HTTP: &monitor.HTTPCheck{Port: 8080, Path: "/healthz", Status: monitor.HTTPStatuses(200, 204)}, Interval: units.Duration(time.Second), Timeout: units.Duration(500 * time.Millisecond)},
@@ -33,7 +31,7 @@ func goodConfig() *Config {
 		},
 		Pools: []Pool{
 			{Name: "us", Region: "us-east", Monitor: "web", MinAvailable: units.Amount{Count: 1}, Endpoints: []Endpoint{
-				{Name: "a", Address: netip.MustParseAddr("192.0.2.1"), AZ: "a", Weight: ptrTo(0)},
+				{Name: "a", Address: netip.MustParseAddr("192.0.2.1"), AZ: "a", Weight: new(0)},
 				{Name: "b", Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.2"), netip.MustParseAddr("2001:db8::2")}, Probe: &monitor.ProbeTarget{Port: 99}},
 			}},
 			{Name: "eu", Region: "eu", Endpoints: []Endpoint{{Name: "a", Hostname: dnszone.MustName("x.example.net")}}},
@@ -41,8 +39,8 @@ func goodConfig() *Config {
 		Services: []Service{{
 			Name: dnszone.MustName("www.example.com"), TTL: &TTL{Min: 30, Max: 30}, LastResort: &LastResort{Mode: ResortAll}, Families: "independent",
 			Steer: Steering{Nearest: []Branch{
-				{Steering: Steering{Pool: "us"}, Bias: 10, Weight: ptrTo(5)},
-				{Steering: Steering{Failover: []Branch{{Steering: Steering{Pool: "eu"}}, {Steering: Steering{Weighted: []Branch{{Steering: Steering{Pool: "us"}}}}}}}, Place: &location.Place{Cloud: "aws/us-east-1"}},
+				{Pool: "us", Bias: 10, Weight: new(5)},
+				{Failover: []Branch{{Pool: "eu"}, {Weighted: []Branch{{Pool: "us"}}}}, Place: &location.Place{Cloud: "aws/us-east-1"}},
 			}, MinAvailable: 2},
 		}},
 		SafetyRules: []SafetyRule{{Name: "keep", Service: dnszone.MustName("www.example.com"), AtLeast: &AtLeast{Regions: 1}, AppliesTo: []string{"operator", "drill"}}},
@@ -98,12 +96,12 @@ func TestValidate(t *testing.T) {
 
 		{func(c *Config) { c.Regions[0].Place = &location.Place{IATA: "QQQ"} }, reg + "/place/iata", `airport code "QQQ"; use`},
 		{func(c *Config) { c.Regions[0].Place = &location.Place{Cloud: "aws/moon-1"} }, reg + "/place/cloud", `cloud region "aws/moon-1"; use the form`},
-		{func(c *Config) { c.Regions[0].Place = &location.Place{Lat: ptrTo(1.0)} }, reg + "/place", "set both lat and lon"},
-		{func(c *Config) { c.Regions[0].Place = &location.Place{Lat: ptrTo(90.5), Lon: ptrTo(0.0)} }, reg + "/place/lat", "latitude must be between -90 and 90, not 90.5"},
-		{func(c *Config) { c.Regions[0].Place = &location.Place{Lat: ptrTo(math.NaN()), Lon: ptrTo(0.0)} }, reg + "/place/lat", "latitude must be between -90 and 90, not NaN"},
-		{func(c *Config) { c.Regions[0].Place = &location.Place{Lat: ptrTo(0.0), Lon: ptrTo(-180.5)} }, reg + "/place/lon", "longitude must be between -180 and 180, not -180.5"},
+		{func(c *Config) { c.Regions[0].Place = &location.Place{Lat: new(1.0)} }, reg + "/place", "set both lat and lon"},
+		{func(c *Config) { c.Regions[0].Place = &location.Place{Lat: new(90.5), Lon: new(0.0)} }, reg + "/place/lat", "latitude must be between -90 and 90, not 90.5"},
+		{func(c *Config) { c.Regions[0].Place = &location.Place{Lat: new(math.NaN()), Lon: new(0.0)} }, reg + "/place/lat", "latitude must be between -90 and 90, not NaN"},
+		{func(c *Config) { c.Regions[0].Place = &location.Place{Lat: new(0.0), Lon: new(-180.5)} }, reg + "/place/lon", "longitude must be between -180 and 180, not -180.5"},
 		{func(c *Config) { c.Regions[0].Place = &location.Place{} }, reg + "/place", "a place needs exactly one of iata, cloud, or lat and lon"},
-		{func(c *Config) { c.Regions[0].Place = &location.Place{IATA: "IAD", Lat: ptrTo(1.0), Lon: ptrTo(1.0)} }, reg + "/place", "a place needs exactly one of"},
+		{func(c *Config) { c.Regions[0].Place = &location.Place{IATA: "IAD", Lat: new(1.0), Lon: new(1.0)} }, reg + "/place", "a place needs exactly one of"},
 
 		{func(c *Config) { c.Monitors[0].HTTP = nil }, mon, "exactly one of http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec or signal; found 0"},
 		{func(c *Config) { c.Monitors[0].TCP = &monitor.TCPCheck{Port: 1} }, mon, "exactly one of http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec or signal; found 2"},
@@ -180,8 +178,8 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Pools[0].Endpoints[0].Address = addr("::ffff:192.0.2.9") }, ep, "is IPv4 written as IPv6; write 192.0.2.9"},
 		{func(c *Config) { c.Pools[0].Endpoints[0].Address = addr("0.0.0.0") }, ep, "0.0.0.0 is not a host address"},
 		{func(c *Config) { c.Pools[0].Endpoints[0].Address = addr("ff02::1") }, ep, "ff02::1 is not a host address"},
-		{func(c *Config) { c.Pools[0].Endpoints[0].Weight = ptrTo(-1) }, ep + "/weight", "weight must be between 0 and 1000000, not -1"},
-		{func(c *Config) { c.Pools[0].Endpoints[0].Weight = ptrTo(1_000_001) }, ep + "/weight", "weight must be between 0 and 1000000, not 1000001"},
+		{func(c *Config) { c.Pools[0].Endpoints[0].Weight = new(-1) }, ep + "/weight", "weight must be between 0 and 1000000, not -1"},
+		{func(c *Config) { c.Pools[0].Endpoints[0].Weight = new(1_000_001) }, ep + "/weight", "weight must be between 0 and 1000000, not 1000001"},
 		{func(c *Config) { c.Pools[0].Endpoints[0].Region = "no" }, ep + "/region", `there is no region "no"`},
 		{func(c *Config) { c.Pools[0].Endpoints[0].AZ = "z" }, ep + "/az", `region "us-east" has no availability zone "z"; it has a, b`},
 		{func(c *Config) { c.Pools[1].Region, c.Pools[1].Endpoints[0].AZ = "", "a" }, "/pools/1/endpoints/0/az", `endpoint "a" has an availability zone but no region; set its region too`},
@@ -193,7 +191,7 @@ func TestValidate(t *testing.T) {
 			c.Services = append(c.Services, Service{Names: []dnszone.Name{dnszone.MustName("o.example.com"), dnszone.MustName("www.example.com")}, Steer: Steering{Pool: "us"}})
 		}, "/services/1", "www.example.com is steered twice: by service www.example.com and by service o.example.com"},
 		{func(c *Config) { c.Services[0].TTL = &TTL{Min: 86401, Max: 86401} }, svc + "/ttl", "a TTL of 86401 s"},
-		{func(c *Config) { c.Services[0].LastResort = &LastResort{Steering: Steering{Pool: "gone"}} }, svc + "/lastResort/pool", `there is no pool "gone"`},
+		{func(c *Config) { c.Services[0].LastResort = &LastResort{Pool: "gone"} }, svc + "/lastResort/pool", `there is no pool "gone"`},
 		{func(c *Config) { c.Services[0].Families = "apart" }, svc + "/families", `unknown families value "apart"; use together or independent`},
 		{func(c *Config) { c.Services[0].Steer = Steering{} }, svc + "/steer", "exactly one of pool, template, failover, weighted, nearest, latency and geo as a key, to say how it steers; found 0"},
 		{func(c *Config) { c.Services[0].Steer.Pool = "us" }, svc + "/steer", "needs exactly one of"},
@@ -201,12 +199,12 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Services[0].Steer = Steering{Pool: "us", MinAvailable: 1} }, svc + "/steer/minAvailable", "on the pool, not on its branch"},
 		{func(c *Config) { c.Services[0].Steer = Steering{Failover: []Branch{}} }, svc + "/steer/failover", "failover has 0 branches; the allowed range is 1 to 64"},
 		{func(c *Config) {
-			c.Services[0].Steer = Steering{Weighted: slices.Repeat([]Branch{{Steering: Steering{Pool: "us"}}}, 65)}
+			c.Services[0].Steer = Steering{Weighted: slices.Repeat([]Branch{{Pool: "us"}}, 65)}
 		}, svc + "/steer/weighted", "weighted has 65 branches; the allowed range is 1 to 64"},
 		{func(c *Config) { c.Services[0].Steer.MinAvailable = 3 }, svc + "/steer/minAvailable", "minAvailable must be between 0 and the number of branches (2), not 3"},
 		{func(c *Config) { c.Services[0].Steer = deep(17) }, svc + "/steer" + strings.Repeat("/failover/0", 16), "more than 16 branches deep"},
-		{func(c *Config) { c.Services[0].Steer.Nearest[0].Weight = ptrTo(-5) }, svc + "/steer/nearest/0/weight", "weight must be between 0 and 1000000, not -5"},
-		{func(c *Config) { c.Services[0].Steer.Nearest[1].Failover[0].Weight = ptrTo(1) }, svc + "/steer/nearest/1/failover/0/weight", "branches of failover are chosen by order and cannot have a weight"},
+		{func(c *Config) { c.Services[0].Steer.Nearest[0].Weight = new(-5) }, svc + "/steer/nearest/0/weight", "weight must be between 0 and 1000000, not -5"},
+		{func(c *Config) { c.Services[0].Steer.Nearest[1].Failover[0].Weight = new(1) }, svc + "/steer/nearest/1/failover/0/weight", "branches of failover are chosen by order and cannot have a weight"},
 		{func(c *Config) { c.Services[0].Steer.Nearest[0].Bias = -100 }, svc + "/steer/nearest/0/bias", "bias must be between -99 and 99, not -100"},
 		{func(c *Config) { c.Services[0].Steer.Nearest[1].Failover[0].Bias = 1 }, svc + "/steer/nearest/1/failover/0", "the keys \"bias\" and \"place\" apply only under \"nearest\" and \"latency\", not under failover"},
 		{func(c *Config) { c.Services[0].Steer.Nearest[1].Place = &location.Place{IATA: "QQQ"} }, svc + "/steer/nearest/1/place/iata", `unknown airport code "QQQ"; use lat and lon instead`},

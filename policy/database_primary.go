@@ -353,7 +353,7 @@ func (p *Primary) choose(claims []claimant, gone, follows bool) int {
 	var eligible []int
 	var statuses []ReplicationStatus
 	holder := -1
-	last := claimant{ReplicationStatus: ReplicationStatus{MultiPrimary: p.MultiPrimary, Cluster: p.Cluster}}
+	last := claimant{MultiPrimary: p.MultiPrimary, Cluster: p.Cluster}
 	for i, c := range claims {
 		if c.name == p.Endpoint || (holder < 0 && c.isPeerOf(last)) {
 			holder = len(eligible)

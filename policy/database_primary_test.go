@@ -64,7 +64,7 @@ func TestPrimaryThroughFailovers(t *testing.T) {
 			claims, want, _ := strings.Cut(line, "= ")
 			for _, e := range pool.Endpoints {
 				v := Verdict{Status: Up, Standing: &ReplicationStatus{Role: monitor.RoleReplica}}
-				for _, word := range strings.Fields(claims) {
+				for word := range strings.FieldsSeq(claims) {
 					name, term, _ := strings.Cut(word, ":")
 					if name == "x"+e.Name {
 						v = Verdict{Status: Down, Standing: &ReplicationStatus{}}

@@ -46,7 +46,7 @@ func TestChecksAndTheirRevisions(t *testing.T) {
 	base := revision(func(*Config) {})
 	for what, change := range map[string]func(*Config){
 		"interval": func(c *Config) { c.Monitors[0].Interval *= 2 }, "fall": func(c *Config) { c.Monitors[0].Fall = 9 },
-		"weight": func(c *Config) { c.Pools[0].Endpoints[0].Weight = ptrTo(7) }, "another monitor": func(c *Config) { c.Monitors[1].HTTPS.Path = "/x" },
+		"weight": func(c *Config) { c.Pools[0].Endpoints[0].Weight = new(7) }, "another monitor": func(c *Config) { c.Monitors[1].HTTPS.Path = "/x" },
 		"the default path": func(c *Config) { c.Monitors[0].HTTP.SNI = "" }, "ttl": func(c *Config) { c.Services[0].TTL = nil },
 		"minAvailable": func(c *Config) { c.Pools[0].MinAvailable.Count = 2 }, "region": func(c *Config) { c.Pools[0].Region = "eu" },
 	} {

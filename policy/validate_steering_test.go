@@ -13,26 +13,26 @@ import (
 
 // Each mistake in a steering tree is reported at its own pointer, and all are reported at once.
 func TestInvalidSteeringTrees(t *testing.T) {
-	in := func(pool string) Branch { return Branch{Steering: Steering{Pool: pool}} }
+	in := func(pool string) Branch { return Branch{Pool: pool} }
 	cidr := netip.MustParsePrefix
 	minus := -1
 	c := Config{
 		Regions: []Region{{Name: "us", Capacity: &Capacity{Limit: -5}}},
 		Pools:   []Pool{{Name: "p", Region: "us", Capacity: &Capacity{Limit: 1, Low: 0.9, High: 0.5}, Endpoints: []Endpoint{{Name: "a", Hostname: dnszone.MustName("x.example.net")}, {Name: "b", Address: netip.MustParseAddr("::ffff:192.0.2.1")}}}},
 		Templates: []Template{
-			{Name: "a", Steer: Steering{Failover: []Branch{{Steering: Steering{Template: "b"}}}}},
-			{Name: "b", Steer: Steering{Weighted: []Branch{{Steering: Steering{Template: "a"}}}}},
+			{Name: "a", Steer: Steering{Failover: []Branch{{Template: "b"}}}},
+			{Name: "b", Steer: Steering{Weighted: []Branch{{Template: "a"}}}},
 			{Name: "gone", Steer: Steering{Template: "nowhere"}},
 		},
 		Services: []Service{
-			{Name: dnszone.MustName("a.example.com"), TTL: &TTL{Max: 300}, Sticky: &Sticky{IPv4: 33}, Answers: 2, LastResort: &LastResort{Steering: Steering{Pool: "none"}},
+			{Name: dnszone.MustName("a.example.com"), TTL: &TTL{Max: 300}, Sticky: &Sticky{IPv4: 33}, Answers: 2, LastResort: &LastResort{Pool: "none"},
 				Steer: Steering{Geo: []Branch{
-					{Steering: Steering{Pool: "p"}, Match: &Match{CIDRs: []netip.Prefix{cidr("192.0.2.0/24"), cidr("192.0.2.9/24"), cidr("::ffff:192.0.2.0/120")}, Countries: []string{"de"}}},
-					{Steering: Steering{Pool: "p"}, Match: &Match{CIDRs: []netip.Prefix{cidr("192.0.2.0/24")}, Continents: []string{"EUROPE"}, Subdivisions: []string{"CA"}, ASNs: []uint32{0}}},
+					{Pool: "p", Match: &Match{CIDRs: []netip.Prefix{cidr("192.0.2.0/24"), cidr("192.0.2.9/24"), cidr("::ffff:192.0.2.0/120")}, Countries: []string{"de"}}},
+					{Pool: "p", Match: &Match{CIDRs: []netip.Prefix{cidr("192.0.2.0/24")}, Continents: []string{"EUROPE"}, Subdivisions: []string{"CA"}, ASNs: []uint32{0}}},
 					in("p"),
 				}}},
-			{Name: dnszone.MustName("b.example.com"), Steer: Steering{Weighted: []Branch{{Steering: Steering{Pool: "p"}, Weight: &minus}, {Steering: Steering{Pool: "p"}, Match: &Match{}}}, Fence: true}},
-			{Name: dnszone.MustName("c.example.com"), Steer: Steering{Latency: []Branch{{Steering: Steering{Pool: "p"}, Bias: 100}}, LastResort: &LastResort{Mode: ResortAll}}, LastResort: &LastResort{Mode: ResortNoData}},
+			{Name: dnszone.MustName("b.example.com"), Steer: Steering{Weighted: []Branch{{Pool: "p", Weight: &minus}, {Pool: "p", Match: &Match{}}}, Fence: true}},
+			{Name: dnszone.MustName("c.example.com"), Steer: Steering{Latency: []Branch{{Pool: "p", Bias: 100}}, LastResort: &LastResort{Mode: ResortAll}}, LastResort: &LastResort{Mode: ResortNoData}},
 		},
 		Places: []location.Override{{CIDR: cidr("192.0.2.0/24"), Country: "DE"}, {CIDR: cidr("192.0.2.0/24"), Country: "FR"}, {}},
 	}

@@ -109,7 +109,7 @@ func (b *brownout) configure(m monitor.Monitor, servers int) {
 		}
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: p})
 		s.Members.Set(name, policy.Member{ID: name, Node: name, Region: name})
-		b.service.Steer.Failover = append(b.service.Steer.Failover, policy.Branch{Steering: policy.Steering{Pool: name}})
+		b.service.Steer.Failover = append(b.service.Steer.Failover, policy.Branch{Pool: name})
 	}
 
 	s.Services.Set(b.service.ID(), policy.Object[policy.Service]{Spec: b.service})

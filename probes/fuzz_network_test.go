@@ -149,9 +149,9 @@ func FuzzPatroni(f *testing.F) {
 }
 
 var tlsReplayers = []replayer{
-	{monitor: monitor.Monitor{TLS: &monitor.TLSCheck{SNI: replayName, TLSTrust: replayTrust, TLSCompat: monitor.TLSCompat{LegacyTLS: true}}}},
+	{monitor: monitor.Monitor{TLS: &monitor.TLSCheck{SNI: replayName, TLSTrust: replayTrust, LegacyTLS: true}}},
 	// The script is the server's certificate.
-	{monitor: monitor.Monitor{TLS: &monitor.TLSCheck{SNI: replayName, TLSTrust: replayTrust, TLSCompat: monitor.TLSCompat{LegacyTLS: true}}},
+	{monitor: monitor.Monitor{TLS: &monitor.TLSCheck{SNI: replayName, TLSTrust: replayTrust, LegacyTLS: true}},
 		serve: func(c *replayConn, _ int, script []byte) {
 			c.cert = tls.Certificate{Certificate: [][]byte{script}, PrivateKey: c.cert.PrivateKey, Leaf: c.cert.Leaf}
 			serveTLS(c, 0, []byte("x"))

@@ -44,8 +44,7 @@ func probeExec(ctx context.Context, t *Target) error {
 	setProcessGroup(cmd)
 
 	if err := cmd.Start(); err != nil {
-		var errno syscall.Errno
-		if errors.As(err, &errno) {
+		if errno, ok := errors.AsType[syscall.Errno](err); ok {
 			return notSent("not probed: %s cannot be run: %s", path, errno.Error())
 		}
 		return notSent("not probed: %s cannot be run", path)

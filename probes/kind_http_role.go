@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
@@ -30,7 +29,7 @@ func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *monitor.H
 		s.Decided = accepted
 		return t.checkRole(s, monitor.RoleObserve, 0)
 	case !ok && accepted:
-		return t.checkRole(replicationState{ReplicationStatus: policy.ReplicationStatus{Role: monitor.RolePrimary}}, monitor.RoleObserve, 0)
+		return t.checkRole(replicationState{Role: monitor.RolePrimary}, monitor.RoleObserve, 0)
 	}
 
 	accepted, second, _, err := t.getRolePath(ctx, scheme, c, c.Roles.Replica)
@@ -41,7 +40,7 @@ func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *monitor.H
 		return fail(monitor.CauseStatus, uint16(second), "got HTTP status %d from %s and %d from %s, so the server is neither primary nor replica", first, c.Roles.Primary, second, c.Roles.Replica)
 	}
 
-	s := replicationState{ReplicationStatus: policy.ReplicationStatus{Role: monitor.RoleReplica}}
+	s := replicationState{Role: monitor.RoleReplica}
 	if ok {
 		s = agent.replication()
 	}
@@ -119,7 +118,7 @@ func (p patroniStatus) isPrimary() bool { return slices.Contains(patroniPrimaryR
 
 // replication converts Patroni's status to a replicationState.
 func (p patroniStatus) replication() replicationState {
-	s := replicationState{ReplicationStatus: policy.ReplicationStatus{Role: monitor.RolePrimary, Term: p.Timeline, Cluster: clusterID(p.System)}}
+	s := replicationState{Role: monitor.RolePrimary, Term: p.Timeline, Cluster: clusterID(p.System)}
 	if p.isPrimary() {
 		return s
 	}

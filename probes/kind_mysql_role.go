@@ -243,7 +243,7 @@ func isMySQLGroupMember(ctx context.Context, conn driver.Conn, standalone bool) 
 // mysqlSecondaryState returns the replication state of a group's secondary. Its lag is the age of the oldest
 // transaction being applied.
 func mysqlSecondaryState(ctx context.Context, conn driver.Conn) (replicationState, error) {
-	s := replicationState{ReplicationStatus: policy.ReplicationStatus{Role: monitor.RoleReplica}}
+	s := replicationState{Role: monitor.RoleReplica}
 	s.reason = "grant the user SELECT on performance_schema.replication_applier_status_by_worker"
 	rows, err := mysqlRows(ctx, conn, mysqlGroupLagQuery)
 	if err != nil || len(rows) != 1 {

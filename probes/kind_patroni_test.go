@@ -47,7 +47,7 @@ func TestPatroniWithPrivateCAMock(t *testing.T) {
 	}
 
 	ref := &secrets.Ref{Secret: "pem"}
-	c := &monitor.HTTPCheck{SNI: "www.example.com", TLSTrust: monitor.TLSTrust{CA: ref}}
+	c := &monitor.HTTPCheck{SNI: "www.example.com", CA: ref}
 	check := newTarget(t, api.Listener.Addr().String(), monitor.Monitor{HTTPS: c}).Check
 
 	cluster, err := p.PatroniCluster(t.Context(), check)

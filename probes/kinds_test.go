@@ -117,8 +117,7 @@ var defaultHTTPMonitor = monitor.Monitor{HTTP: &monitor.HTTPCheck{}}
 // Every kind of monitor has a probe, except signals, which come from outside.
 func TestEveryMonitorHasItsProbe(t *testing.T) {
 	mon := reflect.TypeFor[monitor.Monitor]()
-	for i := range mon.NumField() {
-		f := mon.Field(i)
+	for f := range mon.Fields() {
 		key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if strings.HasSuffix(f.Type.String(), "Check") && key != "signal" && Kinds()[key] == nil {
 			t.Errorf("monitors of kind %s are never probed: Kinds has no row for them", key)

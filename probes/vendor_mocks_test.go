@@ -148,7 +148,7 @@ func TestCockroachDBMock(t *testing.T) {
 	defer node.Close()
 
 	to := newTarget(t, node.Listener.Addr().String(), monitor.Monitor{HTTPS: &monitor.HTTPCheck{
-		Path: "/health?ready=1", SNI: "www.example.com", TLSTrust: monitor.TLSTrust{CA: &secrets.Ref{Secret: "ca"}}}})
+		Path: "/health?ready=1", SNI: "www.example.com", CA: &secrets.Ref{Secret: "ca"}}})
 	to.Secret = func(string) (string, error) { return text, nil }
 	wantOK(t, probeOnce(t, to))
 	ready = false
@@ -180,7 +180,7 @@ func TestObjectStoreMock(t *testing.T) {
 		{"public", 200, ""}, {"private", 200, "status 403, expected 200"}, {"private", 403, ""}, {"none", 403, "status 404, expected 403"},
 	} {
 		to := newTarget(t, store.Listener.Addr().String(), monitor.Monitor{HTTPS: &monitor.HTTPCheck{Host: c.bucket + ".s3.example.com", Path: "/alive", SNI: "www.example.com",
-			Status: monitor.HTTPStatuses(c.status), TLSTrust: monitor.TLSTrust{CA: &secrets.Ref{Secret: "ca"}}}})
+			Status: monitor.HTTPStatuses(c.status), CA: &secrets.Ref{Secret: "ca"}}})
 		to.Secret = func(string) (string, error) { return text, nil }
 		s := probeOnce(t, to)
 		if c.fails != "" {

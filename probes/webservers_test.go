@@ -201,7 +201,7 @@ func (s webSite) apache(t *testing.T) { s.apacheWith(t, "") }
 func (s webSite) apacheWith(t *testing.T, line string) {
 	modules := filepath.Dir(peertest.Program(t, "mod_http2.so", "/usr/lib/apache2/modules"))
 	text := ""
-	for _, m := range strings.Fields("mpm_event authz_core ssl http2 rewrite filter deflate brotli") {
+	for m := range strings.FieldsSeq("mpm_event authz_core ssl http2 rewrite filter deflate brotli") {
 		text += fmt.Sprintf("LoadModule %s_module %s/mod_%[1]s.so\n", m, modules)
 	}
 

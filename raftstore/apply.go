@@ -64,9 +64,8 @@ func applyEntry(validated *change.ValidationCache, s *policy.State, l *raft.Log)
 
 // stop ends applying at the entry with the given index, and returns the error that says so.
 func (f *fsm) stop(index uint64, cause error) error {
-	var bug *applyPanic
 	var advice, stack string
-	if errors.As(cause, &bug) {
+	if bug, ok := errors.AsType[*applyPanic](cause); ok {
 		stack = string(bug.stack)
 		advice = ". Run a version of Meridian without this bug. Or, if every node has stopped here, stop one of them " +
 			"and run meridian recover on it, which discards this change and any later ones"

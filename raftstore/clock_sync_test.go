@@ -13,7 +13,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/model/secrets"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
@@ -230,7 +229,7 @@ func TestSingleNodeDowntime(t *testing.T) {
 				nd.start()
 				nd.write("first")
 				if c.changed {
-					secret := change.PutSecret{Secret: secrets.Secret{Name: "s", Sealed: []byte{1}}}
+					secret := change.PutSecret{Name: "s", Sealed: []byte{1}}
 					if err := proposeWithRetry(t, nd.store, change.Change{Request: "secret", Actor: "test", Body: secret}); err != nil {
 						t.Fatal(err)
 					}

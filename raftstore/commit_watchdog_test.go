@@ -40,7 +40,7 @@ func TestLeaderRecoversFromEndlessHandover(t *testing.T) {
 		term := nd.store.Status().Term
 		eventually(t, "a new term", func() bool {
 			if from := by.store.running.Load(); from != nil {
-				request := raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+				request := raft.TimeoutNowRequest{ProtocolVersion: raft.ProtocolVersionMax}
 				_ = from.trans.TimeoutNow(raft.ServerID(nd.cfg.ServerID), raft.ServerAddress(nd.cfg.LocalAddr), &request, new(raft.TimeoutNowResponse))
 			}
 			return nd.store.Status().Term > term

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -85,10 +86,8 @@ func (f *diskFaults) inject(op string) error {
 // failOps returns a fault function that fails the named operations with an I/O error.
 func failOps(ops ...string) func(string) error {
 	return func(op string) error {
-		for _, o := range ops {
-			if o == op {
-				return errors.New("input/output error")
-			}
+		if slices.Contains(ops, op) {
+			return errors.New("input/output error")
 		}
 		return nil
 	}

@@ -77,8 +77,8 @@ func (s *Store) StableHash() (StateHash, bool) {
 	l := &s.holder.hashes
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for i := len(l.list) - 1; i >= 0; i-- {
-		if e := l.list[i]; time.Since(e.publishedAt) >= hashStableAfter || i == 0 || i <= len(l.list)-keepHashes {
+	for i, e := range slices.Backward(l.list) {
+		if time.Since(e.publishedAt) >= hashStableAfter || i == 0 || i <= len(l.list)-keepHashes {
 			return e.StateHash, e.At.Index > 0
 		}
 	}

@@ -91,7 +91,7 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 			part.Body = r.putObject(at, item.PutObject)
 		case item.DeleteObject != nil:
 			v := item.DeleteObject
-			part.Body = change.DeleteObject{Object: v.Object, Force: v.Force, RecordOptions: change.RecordOptions{KeepRecords: v.KeepRecords}}
+			part.Body = change.DeleteObject{Object: v.Object, Force: v.Force, KeepRecords: v.KeepRecords}
 		case item.PutEndpoint != nil:
 			part.Body = r.putEndpoint(at, item.PutEndpoint)
 		case item.DeleteEndpoint != nil:

@@ -166,12 +166,10 @@ func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out p
 	standing := suggest.RelevantWarnings(p.before.WithoutTTLWarnings(p.after.Warnings()), state, next, named)
 	warnings := append([]string{}, slices.Concat(out.Warnings, standing, p.warnings)...)
 	return planResponse{
-		ConfigResult: api.ConfigResult{
-			DryRun: true, Revision: rev, Index: state.Index, Notes: suggest.FailoverNotes(state, next),
-			Warnings: warnings, WarningCodes: warningCodes(out), Sentences: s.warningSentences(next, out, warnings),
-			More: p.diff.more, Deletes: &p.diff.deletes,
-			Records: p.Records, Ttls: p.TTLs, Rechecked: p.Rechecked, DependsOn: p.DependsOn, Others: p.Others,
-		},
+		DryRun: true, Revision: rev, Index: state.Index, Notes: suggest.FailoverNotes(state, next),
+		Warnings: warnings, WarningCodes: warningCodes(out), Sentences: s.warningSentences(next, out, warnings),
+		More: p.diff.more, Deletes: &p.diff.deletes,
+		Records: p.Records, Ttls: p.TTLs, Rechecked: p.Rechecked, DependsOn: p.DependsOn, Others: p.Others,
 		Changes: p.diff.edits, Effects: append([]snapshot.Effect{}, p.Effects...), Capacity: p.capacity,
 	}, nil
 }

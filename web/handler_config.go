@@ -76,10 +76,9 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 		return
 	}
 
-	ch.Body = change.PutConfig{Config: *doc, Merge: params.Merge, Force: params.Force, Copy: params.XDocument == "copy", RecordOptions: change.RecordOptions{
+	ch.Body = change.PutConfig{Config: *doc, Merge: params.Merge, Force: params.Force, Copy: params.XDocument == "copy",
 		ReplaceRecords: params.ReplaceRecords != nil && *params.ReplaceRecords,
-		KeepRecords:    params.KeepRecords != nil && *params.KeepRecords,
-	}}
+		KeepRecords:    params.KeepRecords != nil && *params.KeepRecords}
 
 	if params.DryRun {
 		s.planConfig(c, ch, doc, params.Merge, data)

@@ -41,12 +41,11 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 	signing := state.SigningOf(z.Name.Key())
 	status := rollover.Describe(signing)
 	declared, _ := state.SigningPolicies.Get(z.Name.String())
-	out := signingStatus{Policy: declared.Spec, Dnssec: api.Dnssec{
+	out := signingStatus{Policy: declared.Spec,
 		Zone: z.Name.String(), State: status.State, Step: string(status.Step),
 		Waiting: status.Waiting, Until: clockTime(status.Until), Action: status.Action,
 		DsWithoutKey: status.DSWithoutKey, KeyWithoutDs: status.KeyWithoutDS, Overridable: status.Overridable,
-		Ds: []string{}, Keys: []api.ZoneKey{}, Foreign: []api.ForeignKey{}, Warnings: append([]string{}, rollover.Warnings(state, z)...),
-	}}
+		Ds: []string{}, Keys: []api.ZoneKey{}, Foreign: []api.ForeignKey{}, Warnings: append([]string{}, rollover.Warnings(state, z)...)}
 
 	for _, ds := range status.DS {
 		out.Ds = append(out.Ds, formatApexRecord(signing, dnszone.TypeDS, ds))

@@ -178,7 +178,7 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 		return
 	}
 
-	resp := draftResponse{DraftShown: api.DraftShown{Draft: s.renderDraft(v), Changes: []api.Edit{}, Warnings: []string{}}, Effects: []snapshot.Effect{}}
+	resp := draftResponse{Draft: s.renderDraft(v), Changes: []api.Edit{}, Warnings: []string{}, Effects: []snapshot.Effect{}}
 	if v.Closed == "" {
 		b := budgetOf(c)
 		if err := b.grow(b.lease.Share, int64(len(v.Body))*draftCost); err != nil {

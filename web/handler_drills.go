@@ -152,11 +152,10 @@ func (s *server) writePreflight(c *gin.Context, plan *policy.DrillPlan) {
 
 // renderDrill converts a run to its API form. Once the run has finished, that includes the result from its report.
 func (s *server) renderDrill(state *policy.State, r *policy.Drill) drillResponse {
-	v := drillResponse{Plan: r.Plan, Drill: api.Drill{
+	v := drillResponse{Plan: r.Plan,
 		Id: r.ID, Actor: r.Actor, ActorName: s.actorName(r.Actor), Reason: r.Reason, Due: clockTime(r.Due), Practice: r.Practice,
 		Phase: api.DrillPhase(r.Phase), Over: r.Ended(), Code: r.Code, Problem: s.displayRun(r.Problem), CreatedAt: clockTime(r.CreatedAt), StartedAt: clockTime(r.StartedAt),
-		EndedAt: clockTime(r.EndedAt), ExpiresAt: clockTime(r.ExpiresAt), Steps: s.renderSteps(r.Steps), Checks: s.renderChecks(r.Checks), Timeline: s.renderNotes(r.Timeline),
-	}}
+		EndedAt: clockTime(r.EndedAt), ExpiresAt: clockTime(r.ExpiresAt), Steps: s.renderSteps(r.Steps), Checks: s.renderChecks(r.Checks), Timeline: s.renderNotes(r.Timeline)}
 	if r.Real {
 		s.addFailover(state, r, &v.Drill)
 	}

@@ -130,9 +130,7 @@ func newMockProvider(t *testing.T) *mockProvider {
 		delete(p.codes, r.Form.Get("code"))
 		claims := map[string]any{"iss": p.server.URL, "aud": "meridian", "sub": "1234", "nonce": q.Get("nonce"), "iat": webtest.Start.Unix(), "exp": webtest.Start.Add(time.Hour).Unix(),
 			"email": "anna@example.com", "email_verified": true, "groups": []string{"staff", "dns-team"}}
-		for k, v := range p.claims {
-			claims[k] = v
-		}
+		maps.Copy(claims, p.claims)
 
 		body, _ := json.Marshal(claims)
 		sign := p.sign

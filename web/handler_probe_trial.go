@@ -129,8 +129,8 @@ func newTrial(state, next *policy.State) *trial {
 			continue
 		}
 
-		c := trialCheck{Check: check, serves: check.Service != "" && !takenOut[check.Endpoint], down: isDown(state, next, &check)}
-		c.Detail = whyNotTried(state, &check)
+		c := trialCheck{Check: check, serves: check.Service != "" && !takenOut[check.Endpoint], down: isDown(state, next, &check),
+			Detail: whyNotTried(state, &check)}
 		class := 0
 		if c.Detail != "" {
 			c.Result, class = policy.TrialSkipped, 2

@@ -35,7 +35,7 @@ func parseOverrides(c *gin.Context) (rules []string, err error) {
 		return nil, err
 	}
 
-	for _, name := range strings.Split(list, ",") {
+	for name := range strings.SplitSeq(list, ",") {
 		name = strings.TrimSpace(name)
 		if name != "" {
 			rules = append(rules, name)
@@ -88,10 +88,8 @@ func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequ
 	effects, more := comparison.Effects()
 	s.writeJSON(c, http.StatusOK, controlPreview{
 		Capacity: forecast, Effects: append([]snapshot.Effect{}, effects...),
-		ControlRehearsal: api.ControlRehearsal{
-			Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Pages: pages, MoreServices: more,
-			Warnings: append(append([]string{}, out.Warnings...), s.writerWarnings(next, out.Made)...),
-		},
+		Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Pages: pages, MoreServices: more,
+		Warnings: append(append([]string{}, out.Warnings...), s.writerWarnings(next, out.Made)...),
 	})
 }
 

@@ -60,7 +60,7 @@ func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams)
 		status = http.StatusCreated
 	}
 
-	ch.Body = change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: sealed, Binding: in.Binding}}
+	ch.Body = change.PutSecret{Name: name, Sealed: sealed, Binding: in.Binding}
 	s.proposeAndRespond(c, status, ch)
 }
 

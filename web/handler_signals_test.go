@@ -105,7 +105,7 @@ func TestSignalInHealth(t *testing.T) {
 	}
 
 	r.send("PUT", "/signals/billing-ok", `{"status":"up","reason":"all paid"}`).wantStatus(200)
-	r.node.RecordVerdicts(policy.VerdictChange{Verdict: policy.Verdict{Check: "web-eu/a@billing", Status: policy.Up, Ballots: []policy.Ballot{{Vantage: "signal/billing-ok", Status: policy.Up, Error: "all paid"}}, Ramp: 100}})
+	r.node.RecordVerdicts(policy.VerdictChange{Check: "web-eu/a@billing", Status: policy.Up, Ballots: []policy.Ballot{{Vantage: "signal/billing-ok", Status: policy.Up, Error: "all paid"}}, Ramp: 100})
 	c2 := check()
 	if v := c2.Reports[0]; v.Status != "up" || !v.Fresh || v.Error != "all paid" {
 		t.Errorf("the signal's report is %+v, want it up and fresh, with the reason \"all paid\"", v)

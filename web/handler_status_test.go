@@ -39,7 +39,7 @@ func (r *rig) fail(endpoints ...string) {
 	var edges []policy.VerdictChange
 	for _, e := range endpoints {
 		ballots := []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "connection refused"}}
-		edges = append(edges, policy.VerdictChange{Verdict: policy.Verdict{Check: e + "@web", Status: policy.Down, Ballots: ballots, Ramp: 100}})
+		edges = append(edges, policy.VerdictChange{Check: e + "@web", Status: policy.Down, Ballots: ballots, Ramp: 100})
 	}
 	r.node.RecordVerdicts(edges...)
 }
@@ -52,7 +52,7 @@ var halfBroken = policy.FailureVerdict{State: policy.StateUnreliable, Pool: true
 
 // recordFailures gives an endpoint that is up a new status and failure verdict.
 func (r *rig) recordFailures(endpoint string, status policy.Status, f policy.FailureVerdict) {
-	r.node.RecordVerdicts(policy.VerdictChange{Was: policy.Up, Verdict: policy.Verdict{Check: endpoint + "@web", Status: status, Ramp: 100, Failures: &f}})
+	r.node.RecordVerdicts(policy.VerdictChange{Was: policy.Up, Check: endpoint + "@web", Status: status, Ramp: 100, Failures: &f})
 }
 
 // failPartly marks pool web-us-east as unreliable, and web-eu as reliable.

@@ -71,7 +71,7 @@ func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 	id, hash := policy.HashToken(secret)
 
 	body := change.PutToken{
-		Token:     policy.Token{ID: id, Name: in.Name, Hash: hash, Role: in.Role, Scopes: scopes, CreatedBy: c.GetString(actorKey)},
+		ID: id, Name: in.Name, Hash: hash, Role: in.Role, Scopes: scopes, CreatedBy: c.GetString(actorKey),
 		ExpiresIn: in.ExpiresIn,
 	}
 	if body.Token.AllowsJoin() {

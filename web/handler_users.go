@@ -92,7 +92,7 @@ func (s *server) CreateUser(c *gin.Context, params api.CreateUserParams) {
 		return
 	}
 
-	ch.Body = change.PutUser{User: policy.User{Name: in.Name, Password: sealed, Role: in.Role, Scopes: scopes, Disabled: in.Disabled != nil && *in.Disabled}}
+	ch.Body = change.PutUser{Name: in.Name, Password: sealed, Role: in.Role, Scopes: scopes, Disabled: in.Disabled != nil && *in.Disabled}
 	s.proposeAndRespond(c, http.StatusCreated, ch)
 }
 

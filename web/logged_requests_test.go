@@ -17,7 +17,7 @@ func (n *trackingNode) LoggedRequests() assess.Logs { return n.logs }
 func (n *trackingNode) failRequests(endpoints ...string) {
 	n.logs = assess.Logs{Failing: endpoints, Endpoints: map[string]assess.Logged{}}
 	for _, id := range endpoints {
-		n.logs.Endpoints[id] = assess.Logged{FailingSince: 1, Requests: assess.Requests{Count: 100, Errors: 100, Rate: 5, ErrorRate: 5}}
+		n.logs.Endpoints[id] = assess.Logged{FailingSince: 1, Count: 100, Errors: 100, Rate: 5, ErrorRate: 5}
 	}
 }
 

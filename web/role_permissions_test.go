@@ -24,7 +24,7 @@ import (
 func grantToken(t *testing.T, s *server, token, role string, life time.Duration) {
 	t.Helper()
 	hash := sha256.Sum256([]byte(token))
-	body := change.PutToken{Token: policy.Token{ID: hex.EncodeToString(hash[:4]), Name: "t-" + token, Hash: hash[:], Role: role}, ExpiresIn: units.Duration(life)}
+	body := change.PutToken{ID: hex.EncodeToString(hash[:4]), Name: "t-" + token, Hash: hash[:], Role: role, ExpiresIn: units.Duration(life)}
 	if role == policy.RoleSidecar {
 		body.Scopes = policy.Scopes{"pool/*"}
 	}

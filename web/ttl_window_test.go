@@ -48,7 +48,7 @@ func TestWindowOfADrain(t *testing.T) {
 func TestJoinWindow(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	node := func(name string, reachable bool, published, closes time.Duration, served ...string) policy.NodeWindow {
-		n := policy.NodeWindow{Publication: policy.Publication{Node: name, ID: name, Reachable: reachable}, StillServed: served, MaxTTL: 30}
+		n := policy.NodeWindow{Node: name, ID: name, Reachable: reachable, StillServed: served, MaxTTL: 30}
 		if published != 0 {
 			n.PublishedAt, n.JournalledAt = now.Add(published), now.Add(published)
 		}

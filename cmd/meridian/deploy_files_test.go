@@ -114,7 +114,7 @@ func TestDockerfile(t *testing.T) {
 	}
 
 	for _, f := range regexp.MustCompile(`(?m)^COPY (?:--from=build )?(.*) \S+$`).FindAllStringSubmatch(text, -1) {
-		for _, name := range strings.Fields(f[1]) {
+		for name := range strings.FieldsSeq(f[1]) {
 			if own, ok := strings.CutPrefix(name, "/src/"); ok && own != "bin/meridian" {
 				harness.ReadRepoFile(t, own)
 			}

@@ -20,7 +20,7 @@ func withDatabase(state *policy.State, unconfirmed string) *policy.State {
 	state.Primaries.Set("db", policy.Primary{Endpoint: "a"})
 	writers := policy.Steering{Pool: "db", Role: monitor.RolePrimary}
 	putService(state, "www.example.test", writers)
-	putService(state, "ro.example.test", policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: "db", Role: monitor.RoleReplica}}, {Steering: writers}}})
+	putService(state, "ro.example.test", policy.Steering{Failover: []policy.Branch{{Pool: "db", Role: monitor.RoleReplica}, {Steering: writers}}})
 	return state
 }
 

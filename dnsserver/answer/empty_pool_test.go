@@ -12,8 +12,8 @@ import (
 func TestEmptyPool(t *testing.T) {
 	state := steeredState(t)
 	state.Pools.Set("empty", policy.Object[policy.Pool]{Rev: 1, Spec: policy.Pool{Name: "empty", Owner: new("terraform"), PanicThreshold: 50}})
-	empty := policy.Branch{Steering: policy.Steering{Pool: "empty"}}
-	full := policy.Branch{Steering: policy.Steering{Pool: "four"}}
+	empty := policy.Branch{Pool: "empty"}
+	full := policy.Branch{Pool: "four"}
 	everywhere := empty
 	everywhere.Match = &policy.Match{Continents: []string{"AF", "AN", "AS", "EU", "NA", "OC", "SA"}}
 

@@ -42,7 +42,7 @@ func TestExplainMatchesAnswer(t *testing.T) {
 		}
 
 		branch := func(pool string, cidrs []netip.Prefix) policy.Branch {
-			b := policy.Branch{Steering: policy.Steering{Pool: pool}}
+			b := policy.Branch{Pool: pool}
 			if len(cidrs) > 0 {
 				b.Match = &policy.Match{CIDRs: cidrs}
 			}

@@ -51,7 +51,7 @@ var keys = cookie.NewKeys(cookie.Key{1})
 const now = 1_800_000_000
 
 func newResponder() *Responder {
-	return &Responder{Options: Options{UDPSize: 1232}}
+	return &Responder{UDPSize: 1232}
 }
 
 // exchangeRaw answers a packed query and returns the packed response.

@@ -3,6 +3,7 @@ package answer
 import (
 	"bytes"
 	"hash/maphash"
+	"slices"
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
@@ -345,10 +346,8 @@ func (r *Responder) followDNAME(p *match, name wire.Ref) (target []byte, off int
 
 // seenDNAME reports whether a DNAME is already in the response, and records it if not, so that no record appears twice.
 func (r *Responder) seenDNAME(set *dnszone.RRset) bool {
-	for _, d := range r.dnames[:r.dnameCount] {
-		if d == set {
-			return true
-		}
+	if slices.Contains(r.dnames[:r.dnameCount], set) {
+		return true
 	}
 	r.dnames[r.dnameCount] = set
 	r.dnameCount++

@@ -135,7 +135,7 @@ func TestFailoverNeedsNoSignature(t *testing.T) {
 	q := dnssecQuery("app.example.test", dns.TypeA)
 	order := func(first, second string) {
 		s := policy.Service{Name: dnszone.MustName("app.example.test"), TTL: fixedTTL(30)}
-		s.Steer.Failover = []policy.Branch{{Steering: policy.Steering{Pool: first}}, {Steering: policy.Steering{Pool: second}}}
+		s.Steer.Failover = []policy.Branch{{Pool: first}, {Pool: second}}
 		setInCopy(&l.state.Services, s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 		l.publish()
 	}

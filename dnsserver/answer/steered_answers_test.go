@@ -75,7 +75,7 @@ func steeredState(t testing.TB) *policy.State {
 		state.Pools.Set(p.Name, policy.Object[policy.Pool]{Rev: 1, Spec: p})
 	}
 
-	branch := func(pool string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: pool}} }
+	branch := func(pool string) policy.Branch { return policy.Branch{Pool: pool} }
 	nearest := policy.Steering{Nearest: []policy.Branch{branch("us"), branch("eu")}}
 	for _, s := range []policy.Service{
 		{Name: dnszone.MustName("www.example.test"), TTL: fixedTTL(30), Steer: nearest},
@@ -309,7 +309,7 @@ func putService(state *policy.State, name string, tree policy.Steering) {
 func TestCNAMESplitIsConsistentPerClient(t *testing.T) {
 	state := steeredState(t)
 	putService(state, "split.example.test", policy.Steering{Weighted: []policy.Branch{
-		{Steering: policy.Steering{Pool: "four"}, Weight: new(9)}, {Steering: policy.Steering{Pool: "out"}},
+		{Pool: "four", Weight: new(9)}, {Pool: "out"},
 	}})
 
 	v := viewOf(t, state, snapshot.Local{})

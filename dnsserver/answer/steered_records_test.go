@@ -74,7 +74,7 @@ func recordsView(t testing.TB) *View {
 		state.Pools.Set(p.Name, policy.Object[policy.Pool]{Rev: 1, Spec: p})
 	}
 
-	branch := func(pool string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: pool}} }
+	branch := func(pool string) policy.Branch { return policy.Branch{Pool: pool} }
 	for name, steer := range map[string]policy.Steering{
 		"www.example.test": {Nearest: []policy.Branch{branch("us"), branch("eu")}}, "example.test": {Pool: "flat"},
 		"only.example.test": {Pool: "only"}, "host.example.test": {Pool: "host"}, "*.wild.example.test": {Pool: "us"},

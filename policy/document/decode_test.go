@@ -18,8 +18,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
-func ptr[T any](v T) *T { return &v }
-
 // problemLines returns the problems of an error as an operator sees them.
 func problemLines(t *testing.T, err error) []string {
 	t.Helper()
@@ -44,7 +42,7 @@ func designConfig() *policy.Config {
 	return &policy.Config{
 		Regions: []policy.Region{
 			{Name: "us-east", Place: &location.Place{IATA: "IAD"}, Provider: "aws", AZs: []string{"a", "b"}},
-			{Name: "eu-central", Place: &location.Place{Lat: ptr(50.11), Lon: ptr(8.68)}, Provider: "gcp"},
+			{Name: "eu-central", Place: &location.Place{Lat: new(50.11), Lon: new(8.68)}, Provider: "gcp"},
 		},
 		Monitors: []monitor.Monitor{
 			{Name: "web", HTTP: &monitor.HTTPCheck{Port: 8080, Path: "/healthz", Status: monitor.HTTPStatuses(200)}, Interval: units.Duration(time.Second),
@@ -53,7 +51,7 @@ func designConfig() *policy.Config {
 		},
 		Pools: []policy.Pool{
 			{Name: "web-us-east", Region: "us-east", Monitor: "web", MinAvailable: units.Amount{Count: 1}, Endpoints: []policy.Endpoint{
-				{Name: "a", Address: addr("192.0.2.1"), AZ: "a", Weight: ptr(1)},
+				{Name: "a", Address: addr("192.0.2.1"), AZ: "a", Weight: new(1)},
 				{Name: "b", Addresses: []netip.Addr{addr("192.0.2.2"), addr("2001:db8::2")}, AZ: "b",
 					Labels: map[string]string{"tier": "gold"}, Probe: &monitor.ProbeTarget{Address: addr("10.0.0.5"), Port: 9000}},
 			}},
@@ -65,10 +63,10 @@ func designConfig() *policy.Config {
 		Services: []policy.Service{{
 			Name: dnszone.MustName("www.example.com"), TTL: &policy.TTL{Min: 30, Max: 30},
 			Steer: policy.Steering{Nearest: []policy.Branch{
-				{Steering: policy.Steering{Pool: "web-us-east"}, Bias: 10},
-				{Steering: policy.Steering{Failover: []policy.Branch{
-					{Steering: policy.Steering{Pool: "web-eu"}}, {Steering: policy.Steering{Pool: "web-us-east"}},
-				}}, Place: &location.Place{IATA: "FRA"}},
+				{Pool: "web-us-east", Bias: 10},
+				{Failover: []policy.Branch{
+					{Pool: "web-eu"}, {Pool: "web-us-east"},
+				}, Place: &location.Place{IATA: "FRA"}},
 			}},
 			LastResort: &policy.LastResort{Mode: policy.ResortAll},
 		}},
@@ -348,8 +346,8 @@ type Extra struct {
 }
 
 func TestDecodeIntoAnyStruct(t *testing.T) {
-	n := nodeFile{Node: "default", Labels: map[string]string{"kept": "yes"}}
-	n.Burst = 5
+	n := nodeFile{Node: "default", Labels: map[string]string{"kept": "yes"},
+		Burst: 5}
 	err := DecodeInto([]byte("dns: {listen: [\"127.0.0.1:53\", \"[::1]:53\"]}\nnote: hello\nlevel: 255\nsecret: AQI=\nstatus: down\nweights: {a: 0}\n"), "node.yaml", &n)
 	if err != nil {
 		t.Fatal(err)

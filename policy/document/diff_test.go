@@ -25,25 +25,25 @@ func editLines(edits []Edit) []string {
 }
 
 func TestDiffMatchesByName(t *testing.T) {
-	old, new := designConfig(), designConfig()
-	slices.Reverse(new.Regions)
-	slices.Reverse(new.Pools)
-	if got := Diff(old, new); len(got) != 0 {
+	old, next := designConfig(), designConfig()
+	slices.Reverse(next.Regions)
+	slices.Reverse(next.Pools)
+	if got := Diff(old, next); len(got) != 0 {
 		t.Errorf("objects in another order differ: %q", editLines(got))
 	}
 
-	new.Regions = append(new.Regions[1:], policy.Region{Name: "ap<1>"}) // without eu-central
-	new.Monitors[0].Fall = 4
-	new.Monitors[0].HTTP.Status = monitor.HTTPStatuses(200, 204)
-	web := &new.Pools[1]
+	next.Regions = append(next.Regions[1:], policy.Region{Name: "ap<1>"}) // without eu-central
+	next.Monitors[0].Fall = 4
+	next.Monitors[0].HTTP.Status = monitor.HTTPStatuses(200, 204)
+	web := &next.Pools[1]
 	web.Monitor = ""
-	web.Endpoints[0].Weight = ptr(2)
+	web.Endpoints[0].Weight = new(2)
 	web.Endpoints[1].Labels = map[string]string{"tier": "silver", "a.b": "c"}
-	new.Pools[0].Endpoints[1] = policy.Endpoint{Name: "c", Hostname: dnszone.MustName("y.example")}
-	s := &new.Services[0]
+	next.Pools[0].Endpoints[1] = policy.Endpoint{Name: "c", Hostname: dnszone.MustName("y.example")}
+	s := &next.Services[0]
 	s.Steer.Nearest[0].Bias = -5
-	s.Steer.Nearest[1].Failover = append(s.Steer.Nearest[1].Failover, policy.Branch{Steering: policy.Steering{Pool: "web-eu"}, Weight: ptr(3)})
-	new.SafetyRules = nil
+	s.Steer.Nearest[1].Failover = append(s.Steer.Nearest[1].Failover, policy.Branch{Pool: "web-eu", Weight: new(3)})
+	next.SafetyRules = nil
 
 	want := []string{
 		`add region/ap<1> :  -> {"name":"ap<1>"}`,
@@ -60,7 +60,7 @@ func TestDiffMatchesByName(t *testing.T) {
 		`add service/www.example.com steer.nearest[failover].failover[web-eu#2]:  -> {"pool":"web-eu","weight":3}`,
 		`remove safety-rule/keep-one : {"name":"keep-one","service":"www.example.com","atLeast":{"regions":1},"appliesTo":["operator","drill"]} -> `,
 	}
-	if got := editLines(Diff(old, new)); !reflect.DeepEqual(got, want) {
+	if got := editLines(Diff(old, next)); !reflect.DeepEqual(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
@@ -69,7 +69,7 @@ func TestDiffReportsReorderedBranches(t *testing.T) {
 	steer := func(pools ...string) *policy.Config {
 		var s policy.Steering
 		for _, p := range pools {
-			s.Failover = append(s.Failover, policy.Branch{Steering: policy.Steering{Pool: p}})
+			s.Failover = append(s.Failover, policy.Branch{Pool: p})
 		}
 		return &policy.Config{Services: []policy.Service{{Name: dnszone.MustName("a.example"), Steer: s}}}
 	}
@@ -206,7 +206,7 @@ func TestMergeIsAMapUpdate(t *testing.T) {
 
 // A state stores equal trees once. Copying them for each service would take gigabytes in a large configuration.
 func TestCanonicalSharesTreesWithoutTo(t *testing.T) {
-	tree := policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: "x"}}}}
+	tree := policy.Steering{Failover: []policy.Branch{{Pool: "x"}}}
 	c := canonical(&policy.Config{Services: []policy.Service{{Steer: tree}}})
 	if &c.Services[0].Steer.Failover[0] != &tree.Failover[0] {
 		t.Error("canonical copied a tree that was already canonical, want it shared")

@@ -141,7 +141,7 @@ func TestEncodeLeavesItsArgumentAlone(t *testing.T) {
 // configWithTo returns a configuration whose branches use the "to" form.
 func configWithTo() *policy.Config {
 	return &policy.Config{Pools: []policy.Pool{{Name: "p"}}, Services: []policy.Service{{Name: dnszone.MustName("a"), Steer: policy.Steering{
-		Failover: []policy.Branch{{To: &policy.Steering{Weighted: []policy.Branch{{To: &policy.Steering{Pool: "p"}, Weight: ptr(0)}}}}}}}}}
+		Failover: []policy.Branch{{To: &policy.Steering{Weighted: []policy.Branch{{To: &policy.Steering{Pool: "p"}, Weight: new(0)}}}}}}}}}
 }
 
 // genText generates strings, biased towards those that YAML could misread.

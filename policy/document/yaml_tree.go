@@ -117,8 +117,8 @@ func parseYAML(data []byte) ([]*yaml.Node, *apierr.Problem) {
 	i := -1
 	for line := range bytes.Lines(data) {
 		i++
-		if at := bytes.Index(line, []byte(noBreakSpace)); at >= 0 && i+2 >= p.Line {
-			return nil, &apierr.Problem{Line: i + 1, Column: 1 + utf8.RuneCount(line[:at]), Message: "found a no-break space (U+00A0), probably pasted from a web page; replace it with a normal space"}
+		if before, _, ok := bytes.Cut(line, []byte(noBreakSpace)); ok && i+2 >= p.Line {
+			return nil, &apierr.Problem{Line: i + 1, Column: 1 + utf8.RuneCount(before), Message: "found a no-break space (U+00A0), probably pasted from a web page; replace it with a normal space"}
 		}
 	}
 	return docs, p

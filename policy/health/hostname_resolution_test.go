@@ -25,7 +25,7 @@ func parseLookups(text string) (lookups []VantageLookup) {
 			v.Error = word
 		default:
 			v.TTL = 60
-			for _, a := range strings.Split(word, ",") {
+			for a := range strings.SplitSeq(word, ",") {
 				v.Addresses = append(v.Addresses, netip.MustParseAddr(a))
 			}
 		}

@@ -13,7 +13,7 @@ import (
 // setFailureOpinions gives all vantages the same opinion of the failure rate of the first check.
 func setFailureOpinions(reports []VantageReport, reliability policy.Reliability, rate uint8) {
 	for _, r := range reports {
-		r.Opinions[0].Failures = policy.FailureOpinion{FailureVote: policy.FailureVote{Endpoint: reliability, Sampled: true}, Rate: rate}
+		r.Opinions[0].Failures = policy.FailureOpinion{Endpoint: reliability, Sampled: true, Rate: rate}
 	}
 }
 

@@ -150,7 +150,7 @@ func TestStandbys(t *testing.T) {
 	}
 
 	for _, svc := range []policy.Service{
-		{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{Pool: "web"}, LastResort: &policy.LastResort{Steering: policy.Steering{Pool: "sorry"}}},
+		{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{Pool: "web"}, LastResort: &policy.LastResort{Pool: "sorry"}},
 		{Name: dnszone.MustName("other.example.com"), Steer: policy.Steering{Pool: "unrelated"}},
 	} {
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})

@@ -2,6 +2,7 @@ package peertest
 
 import (
 	"fmt"
+	"strings"
 	"syscall"
 	"testing"
 )
@@ -20,13 +21,14 @@ func PgBouncer(t testing.TB, host string, port int, to string, toPort int, certi
 func (p *Patroni) HAProxy(t testing.TB) (port int) {
 	t.Helper()
 	port = Port(t)
-	config := fmt.Sprintf("defaults\n  mode tcp\n  timeout connect 2s\n  timeout client 30s\n  timeout server 30s\nlisten primary\n  bind %s:%d\n  option httpchk OPTIONS /primary\n"+
+	var config strings.Builder
+	fmt.Fprintf(&config, "defaults\n  mode tcp\n  timeout connect 2s\n  timeout client 30s\n  timeout server 30s\nlisten primary\n  bind %s:%d\n  option httpchk OPTIONS /primary\n"+
 		"  default-server inter 500ms fall 1 rise 1 on-marked-down shutdown-sessions\n", Host, port)
 	for _, m := range p.Members {
-		config += fmt.Sprintf("  server %s %s:%d check port %d\n", m.Name, m.Host, p.Port, p.API)
+		fmt.Fprintf(&config, "  server %s %s:%d check port %d\n", m.Name, m.Host, p.Port, p.API)
 	}
 
-	Start(t, Command(t, "", Dir(t, ""), Program(t, "haproxy"), "-db", "-f", PrivateFile(t, "", config)), syscall.SIGKILL)
+	Start(t, Command(t, "", Dir(t, ""), Program(t, "haproxy"), "-db", "-f", PrivateFile(t, "", config.String())), syscall.SIGKILL)
 	AwaitPort(t, port)
 	return port
 }

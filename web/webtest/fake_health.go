@@ -73,7 +73,7 @@ func (n *Node) Evidence(_ context.Context, id string) (policy.EndpointHealth, er
 		for i := range h.Checks {
 			c := &h.Checks[i]
 			if h.Measured != policy.Unknown {
-				c.History = []policy.VerdictEvent{{VerdictChange: policy.VerdictChange{Verdict: c.Verdict.Verdict}, Circuit: c.Circuit, Index: 9, At: Start}}
+				c.History = []policy.VerdictEvent{{Verdict: c.Verdict.Verdict, Circuit: c.Circuit, Index: 9, At: Start}}
 			}
 			if len(c.Reports) > 0 && strings.HasPrefix(c.Reports[0].Vantage, policy.SignalVantagePrefix) {
 				continue

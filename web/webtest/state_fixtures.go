@@ -56,7 +56,7 @@ func (n *Node) SetVerdict(check string, status policy.Status) {
 // AddToken creates a token with the given secret and role, bypassing the API.
 func (n *Node) AddToken(id, token, role string) {
 	hash := sha256.Sum256([]byte(token))
-	n.mustApply(change.PutToken{Token: policy.Token{ID: id, Name: id, Hash: hash[:], Role: role}})
+	n.mustApply(change.PutToken{ID: id, Name: id, Hash: hash[:], Role: role})
 }
 
 // RecordVerdicts records verdict changes, as the leader would.

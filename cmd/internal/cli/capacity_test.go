@@ -55,7 +55,7 @@ func TestCapacityWarnsOfServersThatFailRequests(t *testing.T) {
 	}
 
 	failures := &policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50, Settled: true}
-	node.RecordVerdicts(policy.VerdictChange{Verdict: policy.Verdict{Check: "web-eu/a@web", Status: policy.Up, Ramp: 100, Failures: failures}})
+	node.RecordVerdicts(policy.VerdictChange{Check: "web-eu/a@web", Status: policy.Up, Ramp: 100, Failures: failures})
 	if out, _ := runLine(t, addr, "capacity us-east", ""); !strings.Contains(out, warning+"eu-central is unreliable") {
 		t.Errorf("got\n%s\nwant a warning about eu-central", out)
 	}

@@ -102,12 +102,13 @@ func deleteByName(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Conn
 		return err
 	}
 
-	question := cmdutil.ProtectionWarnings(plan) + "This deletes " + cmp.Or(cmdutil.DeletionSummary(plan), cmdutil.CountText(len(batch.Changes), "endpoint"))
+	var question strings.Builder
+	question.WriteString(cmdutil.ProtectionWarnings(plan) + "This deletes " + cmp.Or(cmdutil.DeletionSummary(plan), cmdutil.CountText(len(batch.Changes), "endpoint")))
 	for _, note := range slices.Concat(owned, cmdutil.WarningsWithCode(message.ServiceEmpty, plan)) {
-		question += "; " + note
+		question.WriteString("; " + note)
 	}
 
-	if err := cmdutil.Confirm(cmd, yes, question+"."); err != nil {
+	if err := cmdutil.Confirm(cmd, yes, question.String()+"."); err != nil {
 		return err
 	}
 

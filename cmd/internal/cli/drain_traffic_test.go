@@ -81,7 +81,7 @@ func TestDrainBesideUnreliablePool(t *testing.T) {
 		node.SetVerdict("web-us-east/b@web", c.status)
 
 		failures := &policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50, Settled: true}
-		node.RecordVerdicts(policy.VerdictChange{Verdict: policy.Verdict{Check: "web-eu/a@web", Status: policy.Up, Ramp: 100, Failures: failures}})
+		node.RecordVerdicts(policy.VerdictChange{Check: "web-eu/a@web", Status: policy.Up, Ramp: 100, Failures: failures})
 
 		start := time.Unix(0, node.State().Clock).Add(time.Second)
 		node.SetTime(start.Add(200 * time.Second))

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -18,9 +17,8 @@ func newEdgeRig(t *testing.T) *zoneRig {
 	r := newZoneRig(t)
 	for i := 1; i <= 97; i++ {
 		name, host := fmt.Sprintf("e%02d", i), fmt.Sprint("198.51.100.", i)
-		r.apply(change.PutMember{Member: policy.Member{
-			ID: "id-" + name, Node: name, Cluster: host + ":7300", DNS: []string{host + ":53"}, DNSAddress: host + ":53", Feature: feature.Latest, Edge: true,
-		}})
+		r.apply(change.PutMember{
+			ID: "id-" + name, Node: name, Cluster: host + ":7300", DNS: []string{host + ":53"}, DNSAddress: host + ":53", Feature: feature.Latest, Edge: true})
 		r.node.SetUnreachable(name, strings.Contains(deadEdges, name))
 	}
 	return r

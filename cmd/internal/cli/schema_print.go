@@ -131,7 +131,7 @@ func exampleText(n yaml.Node) string {
 // wrapText splits text at spaces into lines of at most width characters.
 func wrapText(text string, width int) (lines []string) {
 	line := ""
-	for _, word := range strings.Fields(text) {
+	for word := range strings.FieldsSeq(text) {
 		if line != "" && len([]rune(line))+1+len([]rune(word)) > width {
 			lines, line = append(lines, line), ""
 		}

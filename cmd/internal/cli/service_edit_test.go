@@ -8,7 +8,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -56,7 +55,7 @@ func TestNoProbeIsAdvisedOnlyIfHarmless(t *testing.T) {
 		"a replaced address": {api.EditOutline{Action: "replaceServer"}, api.ConfigResult{Effects: later}, false},
 		"a changed check":    {api.EditOutline{Action: "updateService"}, api.ConfigResult{}, false},
 	} {
-		e := serviceEdit{outline: c.outline, SuggestedBatch: cmdutil.SuggestedBatch{Plan: c.plan}}
+		e := serviceEdit{outline: c.outline, Plan: c.plan}
 		if got := e.probeAdvice(); strings.Contains(got, "--no-probe") != c.want {
 			t.Errorf("%s: got %q, want --no-probe in it: %v", name, got, c.want)
 		}

@@ -73,7 +73,7 @@ func steeringFor(members []member, nearest bool) policy.Steering {
 	var branches []policy.Branch
 	for _, m := range members {
 		if len(branches) == 0 || branches[len(branches)-1].Pool != m.pool.Name {
-			branches = append(branches, policy.Branch{Steering: policy.Steering{Pool: m.pool.Name}, Weight: new(0)})
+			branches = append(branches, policy.Branch{Pool: m.pool.Name, Weight: new(0)})
 		}
 		weight := branches[len(branches)-1].Weight
 		*weight = max(*weight, m.endpoint.WeightOr1())

@@ -188,9 +188,9 @@ func (c *cloudflareImporter) policyTree() (policy.Steering, bool) {
 		list := c.branches(func(p *cfPool, b *policy.Branch) {
 			w, ok := lb.RandomSteering.PoolWeights[p.ID]
 			if !ok {
-				w = *cmp.Or(lb.RandomSteering.DefaultWeight, ptr(1.0))
+				w = *cmp.Or(lb.RandomSteering.DefaultWeight, new(1.0))
 			}
-			b.Weight = ptr(hundredths(w))
+			b.Weight = new(hundredths(w))
 		})
 		return policy.Steering{Weighted: list}, len(list) > 0
 	case "proximity":

@@ -53,7 +53,7 @@ func (c *cloudflareImporter) poolTree(id string, monitored bool) (tree policy.St
 		}
 		if i := slices.IndexFunc(pool.Endpoints, same); i >= 0 {
 			first := &pool.Endpoints[i]
-			first.Weight = ptr(*first.Weight + *e.Weight)
+			first.Weight = new(*first.Weight + *e.Weight)
 			c.noteSkipped(p.at, "pool %s: origin %s has the same address as %s, and DNS cannot tell them apart; they became one endpoint with the sum of their weights and the health check of %[3]s", p.Name, e.Name, first.Name)
 			continue
 		}
@@ -127,7 +127,7 @@ func (c *cloudflareImporter) notePoolFields(p *cfPool) {
 
 // translateOrigin converts an origin to an endpoint. ok is false if it gets no traffic or cannot be reached by DNS.
 func (c *cloudflareImporter) translateOrigin(p *cfPool, o cfOrigin) (e policy.Endpoint, ok bool) {
-	name, weight := cmp.Or(o.Name, o.Address), hundredths(*cmp.Or(o.Weight, ptr(1.0)))
+	name, weight := cmp.Or(o.Name, o.Address), hundredths(*cmp.Or(o.Weight, new(1.0)))
 	e, err := parseEndpoint(name, strings.TrimSpace(o.Address))
 	switch {
 	case !enabled(o.Enabled):
@@ -175,7 +175,7 @@ func (c *cloudflareImporter) monitorFor(p *cfPool, o cfOrigin) string {
 		Name: kind, Interval: units.Duration(time.Duration(interval) * time.Second), Timeout: units.Duration(time.Duration(min(timeout, interval)) * time.Second),
 		Fall: max(from.ConsecutiveDown, 1), Rise: max(from.ConsecutiveUp, 1),
 	}
-	if retries := *cmp.Or(from.Retries, ptr(2)); retries > 0 && m.Fall == 1 {
+	if retries := *cmp.Or(from.Retries, new(2)); retries > 0 && m.Fall == 1 {
 		m.Fall, m.Confirm = min(1+retries, 100), m.Timeout // a retry starts as soon as an attempt times out
 	} else if retries > 0 {
 		c.note(from.at, `monitor %s: Cloudflare's "retries" setting is ignored; "consecutive_down" alone decides how many failed probes in a row mark an endpoint down (the imported monitor's "fall" setting)`, from.ID)

@@ -172,7 +172,7 @@ func (g *gdnsdImporter) translateWeighted(name string, s paramScope, region stri
 		if o == "" {
 			pool.MinAvailable.Count = g.minAvailableFor(s[0].at, name, w, len(list), thresh)
 		}
-		branches = append(branches, policy.Branch{Steering: poolLeaf(g.addPool(pool)), Weight: ptr(w.sum)})
+		branches = append(branches, policy.Branch{Steering: poolLeaf(g.addPool(pool)), Weight: new(w.sum)})
 	}
 
 	res := gdnsdResource{steer: policy.Steering{Weighted: branches}, answers: 1}

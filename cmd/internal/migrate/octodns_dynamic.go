@@ -184,7 +184,7 @@ func (o *octodnsImporter) translatePool(r *octoRecord, at position, name string,
 			return "", false
 		}
 		if v.Weight != nil && *v.Weight != 1 { // 1 is the default
-			e.Weight = ptr(int(*v.Weight))
+			e.Weight = new(int(*v.Weight))
 		}
 
 		switch v.Status {

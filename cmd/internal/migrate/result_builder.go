@@ -323,8 +323,7 @@ func (b *builder) validateService(s pendingService, owners map[dnszone.Name]bool
 		return false
 	}
 
-	var e *apierr.Error
-	if errors.As(trial.Validate(), &e) {
+	if e, ok := errors.AsType[*apierr.Error](trial.Validate()); ok {
 		for _, p := range e.Problems {
 			b.noteSkipped(s.at, "service %s: %s", name, p.Message)
 		}
@@ -334,8 +333,6 @@ func (b *builder) validateService(s pendingService, owners map[dnszone.Name]bool
 	b.noteStaticRecords(s, trial.Pools)
 	return true
 }
-
-func ptr[T any](v T) *T { return &v }
 
 // placeAt returns a place with the given coordinates.
 func placeAt(lat, lon float64) *location.Place { return &location.Place{Lat: &lat, Lon: &lon} }

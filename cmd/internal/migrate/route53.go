@@ -266,7 +266,7 @@ func (r *route53Importer) treeForName(n dnszone.Name) *route53Tree {
 		switch {
 		case t == nil:
 		case whole == nil:
-			whole = ptr(*t)
+			whole = new(*t)
 		default:
 			if err := r.mergeTrees(&whole.steer, &t.steer); err != nil {
 				r.noteSkipped(group[0].at, "the %s records of %s are steered differently from that name's records of another type, but Meridian uses one set of steering rules for all of a name's record types: %v", typ, n, err)

@@ -56,7 +56,7 @@ func replacePools(s policy.Steering, replace func(string) string) policy.Steerin
 	}
 
 	if s.Default != nil {
-		s.Default = ptr(replacePools(*s.Default, replace))
+		s.Default = new(replacePools(*s.Default, replace))
 	}
 	if r := lastResortTree(s.LastResort); r != nil {
 		s.LastResort = &policy.LastResort{Steering: replacePools(*r, replace)}

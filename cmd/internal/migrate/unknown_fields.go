@@ -54,8 +54,8 @@ func unknownFields(value any, t reflect.Type, path string) (list []string) {
 
 // jsonField returns the type of the field of struct t that encoding/json stores key in, or nil.
 func jsonField(t reflect.Type, key string) reflect.Type {
-	for i := range t.NumField() {
-		if f := t.Field(i); f.IsExported() && strings.EqualFold(cmp.Or(f.Tag.Get("json"), f.Name), key) {
+	for f := range t.Fields() {
+		if f.IsExported() && strings.EqualFold(cmp.Or(f.Tag.Get("json"), f.Name), key) {
 			return f.Type
 		}
 	}

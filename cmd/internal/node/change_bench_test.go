@@ -106,7 +106,7 @@ func steeredConfig(n int, shared bool) (c policy.Config) {
 			p.Endpoints = append(p.Endpoints, policy.Endpoint{Name: fmt.Sprintf("e%d", e), Address: a})
 		}
 		c.Pools = append(c.Pools, p)
-		return policy.Branch{Steering: policy.Steering{Pool: name}}
+		return policy.Branch{Pool: name}
 	}
 
 	var all []policy.Branch

@@ -16,7 +16,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/model/secrets"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
@@ -172,7 +171,7 @@ func (f *fleet) settle() {
 	f.await("a change is committed", func() bool {
 		n := f.leader().node
 		sealed, err := n.Seal(mark, []byte("x"))
-		return err == nil && n.commit(f.t.Context(), change.PutSecret{Secret: secrets.Secret{Name: mark, Sealed: sealed}}) == nil
+		return err == nil && n.commit(f.t.Context(), change.PutSecret{Name: mark, Sealed: sealed}) == nil
 	})
 
 	s := f.leader().node.State()

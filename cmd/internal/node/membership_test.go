@@ -130,8 +130,8 @@ func TestCertificatesUnderAWrongClock(t *testing.T) {
 func TestAllHaveMoved(t *testing.T) {
 	nodes, cfgs, stops := startThreeNodes(t)
 	last := commitChanges(t, nodes[0], 5)
-	for i := len(stops) - 1; i >= 0; i-- {
-		stops[i]()
+	for _, stop := range slices.Backward(stops) {
+		stop()
 	}
 
 	was := []string{cfgs[0].Cluster.Listen, cfgs[1].Cluster.Listen, cfgs[2].Cluster.Listen}

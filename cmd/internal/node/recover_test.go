@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -229,8 +230,8 @@ func TestRecoveredTwice(t *testing.T) {
 	tier.Long(t, "a rarer case of TestRecoverOneOfThree, and as slow")
 	nodes, cfgs, stops := startThreeNodes(t)
 	commitChanges(t, nodes[0], 3)
-	for i := len(stops) - 1; i >= 0; i-- {
-		stops[i]()
+	for _, stop := range slices.Backward(stops) {
+		stop()
 	}
 
 	recoverCluster(t, cfgs[0])

@@ -12,7 +12,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/test/tier"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/model/secrets"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
@@ -55,7 +54,7 @@ func putSecret(t *testing.T, nodes []*Node, name string) {
 	sealed, err := nodes[0].Seal(name, []byte("value"))
 	nodetest.Must(t, err)
 
-	put := change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: sealed}}
+	put := change.PutSecret{Name: name, Sealed: sealed}
 	commitUntil(t, nodes[0], put, func() bool { return nodes[0].State().Secrets.Has(name) })
 
 	for _, n := range nodes {

@@ -21,14 +21,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/notification"
-	"github.com/meridian-gtm/meridian/policy/model/secrets"
 	"github.com/meridian-gtm/meridian/policy/views/alarm"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
 // simRoutingKey stores the secret that the receiver names. No node unseals it.
-var simRoutingKey = change.PutSecret{Secret: secrets.Secret{Name: "pager", Sealed: []byte{1}}}
+var simRoutingKey = change.PutSecret{Name: "pager", Sealed: []byte{1}}
 
 // simPage is one event at the receiver.
 type simPage struct {

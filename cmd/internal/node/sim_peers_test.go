@@ -162,7 +162,7 @@ func TestResolverModel(t *testing.T) {
 			for i, host := range hosts {
 				serveViews(t, net.JoinHostPort(host, port), source, func(name string) *answer.View { return viewFor(i, name) })
 				upstreams = append(upstreams, func(q simQuestion, from netip.Addr) *dns.Msg {
-					return simAsk(&answer.Responder{Options: answer.Options{UDPSize: 1232}}, viewFor(i, q.name), q, answer.Request{Client: from})
+					return simAsk(&answer.Responder{UDPSize: 1232}, viewFor(i, q.name), q, answer.Request{Client: from})
 				})
 			}
 
@@ -234,7 +234,7 @@ func serveViews(t *testing.T, addr string, source netip.Addr, view func(name str
 	t.Cleanup(func() { conn.Close() })
 
 	go func() {
-		r, packet := answer.Responder{Options: answer.Options{UDPSize: 1232}}, make([]byte, 1500)
+		r, packet := answer.Responder{UDPSize: 1232}, make([]byte, 1500)
 		for {
 			n, from, err := conn.ReadFrom(packet)
 			if err != nil {

@@ -3,6 +3,7 @@ package node
 import (
 	"math/rand/v2"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -95,9 +96,9 @@ func (r *simResolver) resolve(servers []simUpstream, name string, typ uint16, cl
 
 func (r *simResolver) lookup(key simCacheKey, client netip.Addr, now time.Time) (simCached, bool) {
 	list := r.cache[key]
-	for i := len(list) - 1; i >= 0; i-- {
-		if now.Before(list[i].until) && list[i].scope.Contains(client) {
-			return list[i], true
+	for _, l := range slices.Backward(list) {
+		if now.Before(l.until) && l.scope.Contains(client) {
+			return l, true
 		}
 	}
 	return simCached{}, false

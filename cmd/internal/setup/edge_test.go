@@ -94,8 +94,8 @@ func TestEighthVoterGetsAdvice(t *testing.T) {
 
 func TestEdgeIsReadyWithoutAVote(t *testing.T) {
 	status := policy.ClusterStatus{ID: "e", Leader: "ns1", Members: []policy.MemberStatus{
-		{Member: policy.Member{ID: "v", Voter: true}, Reachable: true},
-		{Member: policy.Member{ID: "e", Edge: true}, Reachable: true},
+		{ID: "v", Voter: true, Reachable: true},
+		{ID: "e", Edge: true, Reachable: true},
 	}}
 	if err := checkVoting(status); err != nil || spareVoters(status) != 0 {
 		t.Errorf("got %v and %d spare voters, want no error and none", err, spareVoters(status))

@@ -93,7 +93,7 @@ func (s *Sidecar) answer(ctx context.Context, conn net.Conn) {
 		return
 	}
 
-	r := reply{Hello: Hello{Process: os.Getpid(), Settings: s.cfg.hash()}}
+	r := reply{Process: os.Getpid(), Settings: s.cfg.hash()}
 	if q.Job != "" {
 		var err error
 		if r.Finding, err = (Checker{s}).Try(ctx, q.Job); err != nil {

@@ -70,7 +70,7 @@ type responses map[string]map[string]int
 // respond asks for several names from many networks, and for a private subnet through their resolvers.
 func respond(t *testing.T, snap *snapshot.Snapshot) responses {
 	view := answer.NewView(nil, snap)
-	responder := answer.Responder{Options: answer.Options{UDPSize: 1232}}
+	responder := answer.Responder{UDPSize: 1232}
 	found := responses{}
 	ask := func(label string, q *dns.Msg, from netip.Addr) {
 		packet, err := q.Pack()

@@ -98,7 +98,7 @@ type survey map[uint16][]map[string]float64
 // ask sends DNS queries for a name from many networks near each client.
 func (cl *cluster) ask(name string) survey {
 	view := answer.NewView(nil, cl.snapshot())
-	responder := answer.Responder{Options: answer.Options{UDPSize: 1232}}
+	responder := answer.Responder{UDPSize: 1232}
 	found := survey{}
 	for _, typ := range queryTypes {
 		packet, err := new(dns.Msg).SetQuestion(name+".", typ).Pack()
@@ -234,8 +234,8 @@ func TestPreviewsComeTrue(t *testing.T) {
 		}
 
 		cl := newCluster(t, table, g.oneOf("www 30 A 198.51.100.10\n", "* 30 A 198.51.100.20\n* 30 TXT t10\n", "www 30 CNAME h10.example.net.\n", ""))
-		first := change.PutConfig{Config: *was, Force: true}
-		first.ReplaceRecords = true
+		first := change.PutConfig{Config: *was, Force: true,
+			ReplaceRecords: true}
 		second := first
 		switch seed % 8 {
 		case 0: // the service takes the place of the records

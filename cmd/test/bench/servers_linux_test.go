@@ -224,7 +224,7 @@ func benchTable(kinds []string, servers []contender, found map[string]map[string
 func startContenders(t *testing.T, w *workload, cores int) []contender {
 	list := []contender{startMeridian(t, w, cores, "Meridian", "")}
 	if before := os.Getenv("MERIDIAN_BENCH_BEFORE"); before != "" {
-		for _, file := range strings.Split(before, ",") {
+		for file := range strings.SplitSeq(before, ",") {
 			list = append(list, startMeridian(t, w, cores, filepath.Base(file), file))
 		}
 	}

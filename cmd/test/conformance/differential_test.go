@@ -172,7 +172,7 @@ func expectAnswerPrefix(own responseSummary, answer *string) (parts [4]*string) 
 	}
 
 	has := strings.Split(own.answer, "\n")
-	for _, line := range strings.Split(*answer, "\n") {
+	for line := range strings.SplitSeq(*answer, "\n") {
 		if line != "" && !slices.Contains(has, line) {
 			parts[1] = answer
 		}

@@ -230,7 +230,7 @@ func questionsOf(r *rand.Rand, at int, z harness.ZoneText) (list []zoneQuestion)
 		names["q.a."+name] = true
 	}
 
-	for _, line := range strings.Split(strings.TrimSpace(z.Text), "\n") {
+	for line := range strings.SplitSeq(strings.TrimSpace(z.Text), "\n") {
 		f := strings.Fields(line)
 		add(f[0])
 		if last := f[len(f)-1]; strings.HasSuffix(last, ".") {

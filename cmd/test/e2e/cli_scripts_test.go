@@ -86,8 +86,7 @@ func TestScripts(t *testing.T) {
 				err := ts.Exec("meridian", args...)
 				text = ts.ReadFile("stdout") + ts.ReadFile("stderr")
 
-				var exit *exec.ExitError
-				if errors.As(err, &exit) {
+				if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 					text += fmt.Sprintf("[exit code %d]\n", exit.ExitCode())
 				} else {
 					ts.Check(err)

@@ -91,7 +91,7 @@ func (m *fakeSystemd) receiveUntil(what string, done func() bool) {
 		}
 
 		fields := map[string]string{}
-		for _, l := range strings.Split(string(text[:n]), "\n") {
+		for l := range strings.SplitSeq(string(text[:n]), "\n") {
 			key, value, _ := strings.Cut(l, "=")
 			fields[key] = value
 		}

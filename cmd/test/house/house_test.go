@@ -115,7 +115,7 @@ func TestHouseTopLevel(t *testing.T) {
 		t.Skip("not a git checkout")
 	}
 
-	for _, f := range strings.Fields(string(out)) {
+	for f := range strings.FieldsSeq(string(out)) {
 		top, _, _ := strings.Cut(f, "/")
 		if !slices.Contains(allowed, top) {
 			t.Errorf("%s: %s is not part of the fixed top level", f, top)

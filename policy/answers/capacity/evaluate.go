@@ -76,7 +76,7 @@ func partsOf(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.Answe
 // shedParts divides a class into the parts that s sheds now, and the rest. Reported loads include shed clients, so the
 // model must place them where they are.
 func shedParts(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.AnswerKind, together bool) []steer.Overflow {
-	rest := steer.Overflow{Part: 1, Class: steer.Class{Orders: orders}}
+	rest := steer.Overflow{Part: 1, Orders: orders}
 	var class [1]steer.WeightedClass
 	class[0].Orders = orders
 	tree.AddOverflows(s, class[:], k, together)

@@ -253,7 +253,7 @@ func (t *Table) subdivide(s *subdivisionLayer) *Table {
 	source.Name = "DB-IP Country and City Lite"
 	source.Subdivisions, source.builtin = true, true
 
-	finer := &Table{source: source, places: places, areas: areasOf(places), addrMap: addrMap[uint32]{v4: v4, v6: v6}}
+	finer := &Table{source: source, places: places, areas: areasOf(places), v4: v4, v6: v6}
 	finer.density = finer.densities(append(make([]float64, len(t.places)), s.people...))
 	return finer
 }

@@ -84,7 +84,7 @@ func flattenSpans(list []labelledSpan) []labelledSpan {
 		if out[len(out)-1].first == first {
 			out = out[:len(out)-1] // the previous span is completely covered
 		}
-		out = append(out, labelledSpan{span: span{first: first}, label: label})
+		out = append(out, labelledSpan{first: first, label: label})
 	}
 
 	var open []labelledSpan

@@ -18,7 +18,7 @@ func (s *Snapshot) Assuming(svc *Service, assume whatif.Assumption) iter.Seq[wha
 
 			for class, orders := range side.classifier.orders {
 				if int(side.classifier.firstAlike[class]) == class {
-					steered.Clients = append(steered.Clients, whatif.Clients{Class: steer.Class{Orders: orders}})
+					steered.Clients = append(steered.Clients, whatif.Clients{Orders: orders})
 				}
 			}
 

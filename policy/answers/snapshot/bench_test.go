@@ -43,9 +43,9 @@ func manyServices(n int, steer func(own ...policy.Branch) policy.Steering) *poli
 	for i := range n {
 		put(fmt.Sprintf("own%d", i), "us")
 		svc := policy.Service{Name: dnszone.MustName(fmt.Sprintf("s%d.example.com", i)), Steer: steer(
-			policy.Branch{Steering: policy.Steering{Pool: fmt.Sprintf("own%d", i)}},
-			policy.Branch{Steering: policy.Steering{Pool: fmt.Sprintf("shared%d-eu", i/64)}},
-			policy.Branch{Steering: policy.Steering{Pool: fmt.Sprintf("shared%d-ap", i/64)}})}
+			policy.Branch{Pool: fmt.Sprintf("own%d", i)},
+			policy.Branch{Pool: fmt.Sprintf("shared%d-eu", i/64)},
+			policy.Branch{Pool: fmt.Sprintf("shared%d-ap", i/64)})}
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Rev: 1, Spec: svc})
 	}
 	return s

@@ -53,7 +53,7 @@ func (s *Snapshot) compileSide(prev *Snapshot, id string, o *policy.Object[polic
 	}
 
 	ttl := o.Spec.TTLRange()
-	svc := &Service{compiled: compiled{ID: id, Common: new(atomic.Value), TTL: uint32(ttl.Max), minTTL: uint32(ttl.Min), spec: o, tree: tree.Bare(), outcomes: &noOutcomes, classifier: s.classifierFor(prev, tree)}}
+	svc := &Service{ID: id, Common: new(atomic.Value), TTL: uint32(ttl.Max), minTTL: uint32(ttl.Min), spec: o, tree: tree.Bare(), outcomes: &noOutcomes, classifier: s.classifierFor(prev, tree)}
 	if o.Spec.Sticky != nil {
 		k := o.Spec.Sticky.WithDefaults()
 		svc.sticky = &k
@@ -240,7 +240,7 @@ func (s *Snapshot) hasAutomationRule(svc *policy.Service) bool {
 func (s *Snapshot) appendWeightedClasses(list []steer.WeightedClass, svc *Service, tree *steer.Tree) []steer.WeightedClass {
 	g := svc.classifier
 	for i := range g.orders {
-		list = append(list, steer.WeightedClass{Class: steer.Class{Orders: g.orders[i]}, Weight: g.weight[i], Extra: g.extraCost[i]})
+		list = append(list, steer.WeightedClass{Orders: g.orders[i], Weight: g.weight[i], Extra: g.extraCost[i]})
 	}
 
 	switch {

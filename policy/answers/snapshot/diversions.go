@@ -59,7 +59,7 @@ func (svc *Service) compareWith(tree *steer.Tree, found map[Site]*Diversion) {
 		}
 	}
 
-	ideal := &Service{compiled: compiled{TTL: svc.TTL, minTTL: svc.minTTL, spec: svc.spec}}
+	ideal := &Service{TTL: svc.TTL, minTTL: svc.minTTL, spec: svc.spec}
 	b := outcomeBuilder{svc: ideal, known: map[setKey]int32{}}
 	gains := map[Site]float64{}
 	var bands []steer.Band

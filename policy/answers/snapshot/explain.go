@@ -242,7 +242,7 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 		s.explainOrder(x, svc, n, &svc.classifier.rankers[i], &cl)
 	}
 
-	tmp := &Service{compiled: compiled{TTL: svc.TTL, minTTL: svc.minTTL, spec: svc.spec}}
+	tmp := &Service{TTL: svc.TTL, minTTL: svc.minTTL, spec: svc.spec}
 	b := outcomeBuilder{svc: tmp, known: map[setKey]int32{}}
 	class := s.explainBands(x, &b, svc, tree, k, &cl, q)
 	r, o := class.result, class.whole

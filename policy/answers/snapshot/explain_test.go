@@ -42,7 +42,7 @@ func tierState() *policy.State {
 	}
 
 	putService(s, policy.Service{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{
-		Failover: []policy.Branch{{Steering: policy.Steering{Pool: "p"}}, {Steering: policy.Steering{Pool: "q"}}},
+		Failover: []policy.Branch{{Pool: "p"}, {Pool: "q"}},
 	}})
 	return s
 }

@@ -71,7 +71,7 @@ func addOrDelete(r *rand.Rand, s *policy.State) {
 		pool, _ := s.Pools.Get(fmt.Sprint("own", r.IntN(600)))
 		pool.Spec.Name = fmt.Sprint("new", r.IntN(100))
 		s.Pools.Set(pool.Spec.Name, pool)
-		steering := nearestOf(policy.Branch{Steering: policy.Steering{Pool: pool.Spec.Name}}, policy.Branch{Steering: policy.Steering{Pool: "shared1-us"}})
+		steering := nearestOf(policy.Branch{Pool: pool.Spec.Name}, policy.Branch{Pool: "shared1-us"})
 		s.Services.Set(id, policy.Object[policy.Service]{Rev: s.Index, Spec: policy.Service{Name: dnszone.MustName(id), Steer: steering}})
 	default:
 		changeSomething(r, s)

@@ -112,7 +112,7 @@ func changeSomething(r *rand.Rand, s *policy.State) string {
 	o.Rev = s.Index
 	o.Spec.TTL = &policy.TTL{Min: 20, Max: 20}
 	if r.IntN(2) == 0 {
-		o.Spec.Steer = nearestOf(policy.Branch{Steering: policy.Steering{Pool: own}}, policy.Branch{Steering: policy.Steering{Pool: shared}})
+		o.Spec.Steer = nearestOf(policy.Branch{Pool: own}, policy.Branch{Pool: shared})
 	}
 
 	s.Services.Set(service, o)

@@ -114,8 +114,8 @@ func newSyntheticDB(t *testing.T, prefixes int) *syntheticDB {
 
 	// Insert wide prefixes first, so that they do not overwrite the narrow ones. Most are narrow.
 	shares := []int{8: 1, 12: 2, 16: 7, 20: 40, 22: 150, 24: 800}
-	for bits := len(shares) - 1; bits >= 0; bits-- {
-		if shares[bits] > 0 {
+	for bits, share := range slices.Backward(shares) {
+		if share > 0 {
 			g.lengths[0], g.lengths[1] = append(g.lengths[0], bits), append(g.lengths[1], bits+8)
 		}
 	}
@@ -216,7 +216,7 @@ func accuracyState() *policy.State {
 		s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &location.Place{Lat: &at[0], Lon: &at[1]}}})
 		s.Pools.Set(name, policy.Object[policy.Pool]{Rev: 1, Spec: policy.Pool{Name: name, Region: name,
 			Endpoints: []policy.Endpoint{{Name: "a", Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})}}}})
-		nearest = append(nearest, policy.Branch{Steering: policy.Steering{Pool: name}})
+		nearest = append(nearest, policy.Branch{Pool: name})
 	}
 
 	putService(s, policy.Service{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{Nearest: nearest}})

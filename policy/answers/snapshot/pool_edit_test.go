@@ -15,8 +15,8 @@ import (
 // whose place is derived from its pools.
 func sharingServices() *policy.State {
 	state := manyServices(20, nearestOf)
-	pool := func(name string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: name}} }
-	far := policy.Branch{Steering: policy.Steering{Weighted: []policy.Branch{pool("shared0-eu"), pool("shared0-ap")}}}
+	pool := func(name string) policy.Branch { return policy.Branch{Pool: name} }
+	far := policy.Branch{Weighted: []policy.Branch{pool("shared0-eu"), pool("shared0-ap")}}
 	for i := range 20 {
 		o, _ := state.Services.Get(fmt.Sprintf("s%d.example.com", i))
 		o.Spec.Steer = nearestOf(far, pool(fmt.Sprint("own", i%2)))

@@ -141,7 +141,7 @@ func resolveOnWire(t *rapid.T, v *answer.View, name dnszone.Name, f policy.Answe
 		t.Fatal(err)
 	}
 
-	r := answer.Responder{Options: answer.Options{UDPSize: 1232}}
+	r := answer.Responder{UDPSize: 1232}
 	m := new(dns.Msg)
 	if err := m.Unpack(r.Respond(v, nil, &answer.Request{Packet: packet, Client: client, Rand: random})); err != nil {
 		t.Fatal(err)

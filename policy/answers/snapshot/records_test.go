@@ -75,7 +75,7 @@ func service(name string, s policy.Steering) policy.Service {
 	return policy.Service{Name: dnszone.MustName(name), TTL: &ttl, Steer: s}
 }
 
-func pool(name string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: name}} }
+func pool(name string) policy.Branch { return policy.Branch{Pool: name} }
 
 func nearest(pools ...string) (s policy.Steering) {
 	for _, p := range pools {
@@ -133,7 +133,7 @@ func TestExplainOfRecords(t *testing.T) {
 	s := compile(t, nil, recordsState(t, pools,
 		service("www.example.com", nearest("us", "eu")), service("host.example.com", policy.Steering{Pool: "host"}),
 		service("example.com", policy.Steering{Pool: "flat"}), service("below.cut.example.com", policy.Steering{Pool: "us"}),
-		service("mixed.example.com", policy.Steering{Weighted: []policy.Branch{pool("host"), {Steering: policy.Steering{Pool: "flat"}, Weight: new(int)}}})))
+		service("mixed.example.com", policy.Steering{Weighted: []policy.Branch{pool("host"), {Pool: "flat", Weight: new(int)}}})))
 	for _, c := range []struct {
 		name, typ, client string
 		assume            []string

@@ -212,7 +212,7 @@ func (t *Tree) evaluate(k policy.AnswerKind, f answerForm, class Class, together
 		}
 	}
 
-	e := evaluation{tree: t, pass: pass{tier: DrainedDown}, form: f, class: class}
+	e := evaluation{tree: t, tier: DrainedDown, form: f, class: class}
 	r := e.result(k, trace)
 	r.Tier = Nothing
 	return r

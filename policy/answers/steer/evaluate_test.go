@@ -434,7 +434,7 @@ func TestPoolEqual(t *testing.T) {
 			p.Endpoints[1].Hostname = dnszone.MustName("x.y")
 		}),
 		"records": edit(func(p *policy.Pool) { p.Endpoints[0].Records = map[string][]string{"TXT": {"other"}} }),
-		"weight":  edit(func(p *policy.Pool) { p.Endpoints[0].Weight = ptr(0) }),
+		"weight":  edit(func(p *policy.Pool) { p.Endpoints[0].Weight = new(0) }),
 		"min":     edit(func(p *policy.Pool) { p.MinAvailable.Count = 2 }),
 		"panic":   edit(func(p *policy.Pool) { p.PanicThreshold = 50 }),
 		"domain":  func(w *world) { w.domains = map[string]string{"region/us": "it is out"} },

@@ -41,7 +41,7 @@ func (t *Tree) legacyRates() bool { return t.Pools[0].legacyRates }
 // liveMembers returns the members that a pool branch would serve if its flaky ones were up. They go down and up by
 // chance, and the choice of the pools to leave must not follow that.
 func (t *Tree) liveMembers(n *Node) []int {
-	e := evaluation{tree: t, pass: pass{tier: Available}, class: Class{flakyIsUp: !t.legacyRates()}}
+	e := evaluation{tree: t, tier: Available, class: Class{flakyIsUp: !t.legacyRates()}}
 	return e.eligibleMembers(n, func(*Member) bool { return true })
 }
 

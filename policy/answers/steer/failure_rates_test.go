@@ -28,7 +28,7 @@ func TestClientsLeaveOnlyForClearlyBetterPools(t *testing.T) {
 	forced.s.Controls.Set("c", policy.Control{ID: "c", Target: "pool/a", Action: policy.ForceUp})
 	resort := a.Steering
 	resort.LastResort = &policy.LastResort{Steering: b.Steering}
-	writers := failover(policy.Branch{Steering: policy.Steering{Pool: "a", Role: monitor.RolePrimary}}, b)
+	writers := failover(policy.Branch{Pool: "a", Role: monitor.RolePrimary}, b)
 	fenced := policy.Steering{Geo: []policy.Branch{a, b}, Fence: true}
 
 	for _, tc := range []struct {

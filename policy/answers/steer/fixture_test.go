@@ -17,8 +17,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
-func ptr[T any](v T) *T { return &v }
-
 // world builds a test state from one line of text per endpoint.
 type world struct {
 	s       *policy.State
@@ -63,7 +61,7 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 			key, value, _ := strings.Cut(word, "=")
 			if head, types, ok := strings.Cut(word, "+"); ok {
 				e.Records = map[string][]string{}
-				for _, typ := range strings.Split(types, "+") {
+				for typ := range strings.SplitSeq(types, "+") {
 					e.Records[typ] = []string{"some"}
 				}
 				family = head
@@ -154,7 +152,7 @@ func (w *world) drain(target string) *world {
 	return w
 }
 
-func pool(name string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: name}} }
+func pool(name string) policy.Branch { return policy.Branch{Pool: name} }
 
 func failover(b ...policy.Branch) policy.Steering { return policy.Steering{Failover: b} }
 func weighted(b ...policy.Branch) policy.Steering { return policy.Steering{Weighted: b} }

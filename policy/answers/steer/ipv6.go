@@ -34,7 +34,7 @@ func (t *Tree) evaluateFamily(k policy.AnswerKind, f answerForm, class Class, to
 		return r
 	}
 
-	e := evaluation{tree: t, pass: pass{tier: DrainedDown}, form: f, class: class}
+	e := evaluation{tree: t, tier: DrainedDown, form: f, class: class}
 	if own, _ := e.branch(t.Root, k); len(own) > 0 && !hasResort(own) {
 		empty.Tier = Withheld // the client has IPv6 endpoints of its own, and they have failed
 	}

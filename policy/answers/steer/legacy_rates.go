@@ -11,7 +11,7 @@ import (
 
 // legacyFailures returns the failures of the best and the worst member that a pool serves. ok is false if it serves none.
 func (t *Tree) legacyFailures(n *Node) (best, worst Failures, ok bool) {
-	e := evaluation{tree: t, pass: pass{tier: Available}}
+	e := evaluation{tree: t, tier: Available}
 	members := e.eligibleMembers(n, func(*Member) bool { return true })
 	for at, i := range members {
 		f := n.Pool.Members[i].Failures

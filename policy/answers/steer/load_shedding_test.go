@@ -14,7 +14,7 @@ import (
 func equalClasses(extra ...float64) []WeightedClass {
 	var list []WeightedClass
 	for _, e := range extra {
-		list = append(list, WeightedClass{Class: Class{Orders: [][]uint8{{0, 1, 2}}}, Weight: 1 / float64(len(extra)), Extra: e})
+		list = append(list, WeightedClass{Orders: [][]uint8{{0, 1, 2}}, Weight: 1 / float64(len(extra)), Extra: e})
 	}
 	return list
 }

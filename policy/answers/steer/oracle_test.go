@@ -781,7 +781,7 @@ func drawBranches(t *rapid.T, kind string, pools, templates []string, depth int)
 	for range rapid.IntRange(1, 4).Draw(t, "children") {
 		b := policy.Branch{Steering: drawSteering(t, pools, templates, depth-1)}
 		if kind != "failover" && kind != "geo" {
-			b.Weight = rapid.SampledFrom([]*int{nil, nil, ptr(0), ptr(2), ptr(5)}).Draw(t, "weight")
+			b.Weight = rapid.SampledFrom([]*int{nil, nil, new(0), new(2), new(5)}).Draw(t, "weight")
 		}
 
 		if kind == "nearest" || kind == "latency" {

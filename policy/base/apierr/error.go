@@ -67,8 +67,7 @@ func Errorf(kind Kind, format string, args ...any) *Error {
 
 // KindOf returns the kind of the Error in err's chain, or "" if there is none.
 func KindOf(err error) Kind {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Kind
 	}
 	return ""

@@ -12,7 +12,7 @@ type Sentence struct {
 
 // NewSentence returns the Sentence for a text. args are those that the comment on the code lists.
 func NewSentence(text, code string, args ...any) *Sentence {
-	s := &Sentence{Reason: Reason{Code: code}, Text: text}
+	s := &Sentence{Code: code, Text: text}
 	for _, arg := range args {
 		s.Args = append(s.Args, fmt.Sprint(arg))
 	}

@@ -182,17 +182,18 @@ func (m *Monitor) Feature() int {
 // Fingerprint returns a text that changes with every setting that decides whether a probe succeeds. The revisions of
 // checks are hashed from it, so its format must not change. m must have its defaults.
 func (m *Monitor) Fingerprint() string {
-	text := fmt.Sprintf("%s %s %s", jsonform.String(m.HTTP), jsonform.String(m.HTTPS), jsonform.String(m.TCP))
+	var text strings.Builder
+	fmt.Fprintf(&text, "%s %s %s", jsonform.String(m.HTTP), jsonform.String(m.HTTPS), jsonform.String(m.TCP))
 	if m.Invert {
-		text += " inverted"
+		text.WriteString(" inverted")
 	}
 
 	for _, k := range m.kinds() {
 		if k.level > 1 { // the three original kinds keep their original hash
-			text += " " + k.key + " " + jsonform.String(k.spec)
+			text.WriteString(" " + k.key + " " + jsonform.String(k.spec))
 		}
 	}
-	return text
+	return text.String()
 }
 
 // WithDefaults returns m with the default for each unset setting. A signal monitor gets no probe settings.

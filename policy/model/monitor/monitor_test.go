@@ -146,7 +146,7 @@ func TestMonitorSecretsAndText(t *testing.T) {
 		"mysql :3306 /mysql/password/secret":                            {MySQL: &DatabaseCheck{Password: ref}},
 		"redis :6379 /redis/password/secret":                            {Redis: &RedisCheck{Password: ref}},
 		"https :443/ /https/ca/secret /https/clientCertificate/secret":  {HTTPS: &HTTPCheck{TLSTrust: TLSTrust{ref, ref}}},
-		"redis :6379 /redis/ca/secret /redis/sentinels/password/secret": {Redis: &RedisCheck{TLSTrust: TLSTrust{CA: ref}, Sentinels: &Sentinels{Password: ref}}},
+		"redis :6379 /redis/ca/secret /redis/sentinels/password/secret": {Redis: &RedisCheck{CA: ref, Sentinels: &Sentinels{Password: ref}}},
 		"icmp ":     {ICMP: &ICMPCheck{}},
 		"signal a ": {Signal: &SignalCheck{Name: "a"}},
 		"exec a b ": {Exec: &ExecCheck{Command: []string{"a", "b"}}},

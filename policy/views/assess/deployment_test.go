@@ -47,7 +47,7 @@ func newDeployment(t *testing.T) *deployment {
 	}
 
 	svc := policy.Service{Name: dnszone.MustName(www)}
-	svc.Steer.Failover = []policy.Branch{{Steering: policy.Steering{Pool: "us"}}, {Steering: policy.Steering{Pool: "eu"}}}
+	svc.Steer.Failover = []policy.Branch{{Pool: "us"}, {Pool: "eu"}}
 	s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 
 	d := &deployment{T: t, state: s, drains: map[string]string{}}

@@ -145,7 +145,7 @@ func (all *consequences) addDiversion(d snapshot.Diversion) {
 	switch {
 	case blame(func(c *consequence) bool { return c.Site == d.From }):
 	case d.Shed:
-		all.list = append(all.list, consequence{Fault: Fault{Code: Overloaded, Site: d.From}, effect: Diverts, to: []map[snapshot.Site]float64{d.Shares()}})
+		all.list = append(all.list, consequence{Code: Overloaded, Site: d.From, effect: Diverts, to: []map[snapshot.Site]float64{d.Shares()}})
 	default:
 		blame(func(c *consequence) bool { return c.Site.Pool == d.From.Pool || c.Site.Region == d.From.Region })
 	}

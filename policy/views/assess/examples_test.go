@@ -58,9 +58,9 @@ var examples = []example{
 		d.state.Verdicts.Set("us/a@m", policy.Verdict{Check: "us/a@m", Status: policy.Up, Ramp: 100, Failures: failures})
 	}},
 	{FailingRequests, "endpoint/us/a", func(d *deployment) { d.failRequests("us") }},
-	{SidecarSilent, "endpoint/us/a", func(d *deployment) { d.addReporter(Reporter{Source: feed.Source{Sidecar: true}, Silent: true}) }},
+	{SidecarSilent, "endpoint/us/a", func(d *deployment) { d.addReporter(Reporter{Sidecar: true, Silent: true}) }},
 	{SidecarFailing, "endpoint/us/a", func(d *deployment) {
-		d.addReporter(Reporter{Source: feed.Source{Sidecar: true}, Current: true, Jobs: []Job{{Name: feed.JobLogs, Problem: "no file"}}})
+		d.addReporter(Reporter{Sidecar: true, Current: true, Jobs: []Job{{Name: feed.JobLogs, Problem: "no file"}}})
 	}},
 	{LogSilent, "endpoint/us/a", func(d *deployment) { d.addReporter(Reporter{Silent: true}) }},
 	{Overloaded, "pool/us", func(d *deployment) { d.overload("us") }},

@@ -62,8 +62,8 @@ func (v *Nameservers) staleFinding(s StaleNameserver, names []dnszone.Name) Name
 
 	k := NameserverMoved.Kind()
 	f := NameserverFinding{
-		Finding: Finding{Code: NameserverMoved, Severity: s.Severity, Text: fmt.Sprintf("%s at %s, %s", subject, s.Host, what)},
-		Next:    k.Next, Command: k.Command,
+		Code: NameserverMoved, Severity: s.Severity, Text: fmt.Sprintf("%s at %s, %s", subject, s.Host, what),
+		Next: k.Next, Command: k.Command,
 	}
 	if !s.To.IsValid() {
 		label := names[0].FirstLabel()
@@ -86,8 +86,8 @@ func (o omission) finding(zones []dnszone.Name) NameserverFinding {
 	k := NodeUnlisted.Kind()
 	text := fmt.Sprintf("The NS records of %s %s", dnszone.List(zones, len(zones)), what)
 	return NameserverFinding{
-		Finding: Finding{Code: NodeUnlisted, Severity: k.Severity, Text: text},
-		Next:    k.Next, Command: k.Command + " --add " + strings.Join(nodes, " --add "),
+		Code: NodeUnlisted, Severity: k.Severity, Text: text,
+		Next: k.Next, Command: k.Command + " --add " + strings.Join(nodes, " --add "),
 	}
 }
 
@@ -95,7 +95,7 @@ func localFinding(zones []dnszone.Name) NameserverFinding {
 	k := NameserverLocal.Kind()
 	text := fmt.Sprintf("The NS records of %s have names under .local or inside Kubernetes", dnszone.List(zones, len(zones)))
 	return NameserverFinding{
-		Finding: Finding{Code: NameserverLocal, Severity: k.Severity, Text: text},
-		Next:    k.Next, Command: strings.ReplaceAll(k.Command, "{name}", wording.ShellQuote(zones[0].String())),
+		Code: NameserverLocal, Severity: k.Severity, Text: text,
+		Next: k.Next, Command: strings.ReplaceAll(k.Command, "{name}", wording.ShellQuote(zones[0].String())),
 	}
 }

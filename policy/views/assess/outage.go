@@ -171,7 +171,7 @@ func (a *Assessment) lostPrimary(p *steer.Pool) int64 {
 func (a *Assessment) steeringOutage(svc *snapshot.Service) *Outage {
 	offers := slices.DeleteFunc(svc.Offers(), func(o snapshot.Offer) bool { return o.Tier == steer.Nothing })
 	if len(offers) == 0 { // it waits for endpoints
-		return &Outage{Finding: Finding{Code: NoAnswer, Severity: NoAnswer.Kind().Severity, Planned: true}, Tier: steer.Nothing}
+		return &Outage{Code: NoAnswer, Severity: NoAnswer.Kind().Severity, Planned: true, Tier: steer.Nothing}
 	}
 
 	var all []*Outage

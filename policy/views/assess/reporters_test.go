@@ -27,7 +27,7 @@ func TestSilenceMattersOnlyOnServersThatWorkForClients(t *testing.T) {
 
 func TestFailingJobMattersWhileClientsRemain(t *testing.T) {
 	d := newDeployment(t)
-	d.addReporter(Reporter{Source: feed.Source{Sidecar: true}, Current: true, Jobs: []Job{{Name: feed.JobClose, Problem: "a command failed"}}})
+	d.addReporter(Reporter{Sidecar: true, Current: true, Jobs: []Job{{Name: feed.JobClose, Problem: "a command failed"}}})
 	d.logs.Traffic = []Traffic{{Endpoints: []string{"endpoint/us/a"}, Rate: 5}}
 	d.do("drain us")
 

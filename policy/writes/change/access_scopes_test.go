@@ -24,7 +24,7 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 	conf.Monitors = append(conf.Monitors, monitor.Monitor{Name: "told", Signal: &monitor.SignalCheck{Name: "us-ok"}, Resume: monitor.ResumeManual}, monitor.Monitor{Name: "told-eu", Signal: &monitor.SignalCheck{Name: "eu-ok"}, Resume: monitor.ResumeManual})
 	conf.Pools[0].Monitor, conf.Pools[1].Monitor = "told", "told-eu"
 	cl.accept(PutConfig{Config: conf})
-	cl.accept(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: "us/a@told", Status: policy.Down}}, {Verdict: policy.Verdict{Check: "eu/a@told-eu", Status: policy.Down}}}})
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{{Check: "us/a@told", Status: policy.Down}, {Check: "eu/a@told-eu", Status: policy.Down}}})
 	drained := cl.accept(PutControl{Target: "region/eu", Action: policy.Drain}).Made
 	mine := cl.accept(PutControl{Target: "endpoint/us/a", Action: policy.Drain}).Made
 
@@ -84,7 +84,7 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 		"control.delete":    {[]Body{DeleteControl{ID: mine}}, []Body{DeleteControl{ID: drained}}},
 		"verdict.resume":    {[]Body{ResumeEndpoint{"endpoint/us/a"}}, []Body{ResumeEndpoint{"endpoint/eu/a"}}},
 		"latency.put":       {[]Body{PutLatency{Measurements: []Measurement{{"192.0.2.0/24", "us", 12, 1}}}}, []Body{PutLatency{Measurements: []Measurement{{"192.0.2.0/24", "us", 12, 1}, {"192.0.2.0/24", "eu", 12, 1}}}, PutLatency{Measurements: []Measurement{{Subject: "192.0.2.0/24"}}}}},
-		"load.put":          {[]Body{PutLoad{[]TargetLoad{{"pool/us", ptr(1.0), 0}, {"endpoint/us/a", ptr(1.0), 0}, {"region/us", ptr(1.0), 0}, {"service/www.example.com", ptr(1.0), 0}}}}, []Body{PutLoad{[]TargetLoad{{"pool/us", ptr(1.0), 0}, {"pool/eu", ptr(1.0), 0}}}}},
+		"load.put":          {[]Body{PutLoad{[]TargetLoad{{"pool/us", new(1.0), 0}, {"endpoint/us/a", new(1.0), 0}, {"region/us", new(1.0), 0}, {"service/www.example.com", new(1.0), 0}}}}, []Body{PutLoad{[]TargetLoad{{"pool/us", new(1.0), 0}, {"pool/eu", new(1.0), 0}}}}},
 		"load.retract":      {[]Body{RetractLoad{"pool/us", 1}}, []Body{RetractLoad{"pool/eu", 1}}},
 		"source.forget":     {[]Body{ForgetSource{"load/pool/us"}}, []Body{ForgetSource{"load/pool/eu"}}},
 		"signal.put":        {[]Body{PutSignal{Name: "us-ok", Status: policy.Up}}, []Body{PutSignal{Name: "eu-ok", Status: policy.Up}, PutSignal{Name: "of-nobody", Status: policy.Up}}},
@@ -92,7 +92,7 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 		"batch": {[]Body{Batch{[]Part{{Body: PutZone{zone(t, "example.com", "x.example.com A")}}, {Body: PutControl{Target: "pool/us", Action: policy.Drain}}}}},
 			[]Body{Batch{[]Part{{Body: PutZone{zone(t, "example.com", "x.example.com A")}}, {Body: PutControl{Target: "pool/eu", Action: policy.Drain}}}}}},
 		"secret.put": {nil, []Body{PutSecret{secrets.Secret{Name: "x", Sealed: []byte{1}}}}},
-		"token.put":  {nil, []Body{PutToken{Token: policy.Token{ID: "t2", Name: "x", Hash: make([]byte, 32), Role: policy.RoleEditor}}}},
+		"token.put":  {nil, []Body{PutToken{ID: "t2", Name: "x", Hash: make([]byte, 32), Role: policy.RoleEditor}}},
 	}
 	cl.accept(PutLoad{[]TargetLoad{load("pool/us", 1), load("pool/eu", 1)}})
 	cl.accept(PutSignal{Name: "us-ok", Status: policy.Up})

@@ -29,7 +29,7 @@ func TestVerdictsOnAddresses(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Addresses - 1)
 	record := func(status policy.Status, checks ...string) {
 		for _, check := range checks {
-			cl.accept(RecordVerdicts{Edges: []policy.VerdictChange{{Verdict: policy.Verdict{Check: check, Status: status, Ramp: 100}}}})
+			cl.accept(RecordVerdicts{Edges: []policy.VerdictChange{{Check: check, Status: status, Ramp: 100}}})
 		}
 	}
 
@@ -78,7 +78,7 @@ func TestSharedFurtherAddressIsSlowedAndNotRefused(t *testing.T) {
 
 func TestResponsiveNeedsItsLevel(t *testing.T) {
 	resort := &policy.LastResort{Mode: policy.ResortResponsive}
-	tree := policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: "us", LastResort: resort}}}}
+	tree := policy.Steering{Failover: []policy.Branch{{Pool: "us", LastResort: resort}}}
 	s := startCluster(t).withLevel(feature.Responsive - 1).s
 
 	for where, c := range map[string]policy.Config{

@@ -28,7 +28,7 @@ func drawChange(t *rapid.T, s *policy.State) Change {
 		c.Request = fmt.Sprintf("r%d", rapid.IntRange(0, 20).Draw(t, "request"))
 	}
 	if rapid.IntRange(0, 5).Draw(t, "with match") == 0 {
-		c.IfMatch = ptr(rapid.SampledFrom([]uint64{0, 1, s.Revision, s.ConfigRevision}).Draw(t, "match"))
+		c.IfMatch = new(rapid.SampledFrom([]uint64{0, 1, s.Revision, s.ConfigRevision}).Draw(t, "match"))
 	}
 	c.Body = drawBody(t, s, true)
 	return c
@@ -59,7 +59,7 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 		for range rapid.IntRange(0, 4).Draw(t, "parts") {
 			p := Part{Reason: pick("", "part"), Body: drawBody(t, s, false)}
 			if rapid.IntRange(0, 4).Draw(t, "with match") == 0 {
-				p.IfMatch = ptr(rapid.SampledFrom([]uint64{0, s.Revision, s.ConfigRevision}).Draw(t, "match"))
+				p.IfMatch = new(rapid.SampledFrom([]uint64{0, s.Revision, s.ConfigRevision}).Draw(t, "match"))
 			}
 			if kindOf(p.Body).has(batchable) {
 				b.Parts = append(b.Parts, p)
@@ -79,10 +79,10 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 		var edges []policy.VerdictChange
 		for _, check := range s.Checks() {
 			if rapid.Bool().Draw(t, "edge") {
-				edges = append(edges, policy.VerdictChange{Verdict: policy.Verdict{Check: check.ID, Status: policy.Status(rapid.IntRange(0, 2).Draw(t, "status")), Ramp: rapid.IntRange(0, 100).Draw(t, "ramp")}})
+				edges = append(edges, policy.VerdictChange{Check: check.ID, Status: policy.Status(rapid.IntRange(0, 2).Draw(t, "status")), Ramp: rapid.IntRange(0, 100).Draw(t, "ramp")})
 			}
 		}
-		return RecordVerdicts{append(edges, policy.VerdictChange{Verdict: policy.Verdict{Check: "gone/x@y"}})}
+		return RecordVerdicts{append(edges, policy.VerdictChange{Check: "gone/x@y"})}
 	case "expire":
 		return ExpireControls{}
 	case "member":
@@ -122,7 +122,7 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 		var b PutLoad
 		for range rapid.IntRange(0, 3).Draw(t, "loads") {
 			b.Loads = append(b.Loads, TargetLoad{pick("pool/us", "pool/eu", "endpoint/us/a", "region/ap", "service/www.example.com", "nonsense"),
-				ptr(rapid.Float64Range(-1, 2e15).Draw(t, "load")), units.Duration(rapid.Int64Range(0, 40).Draw(t, "age") * 1e9)})
+				new(rapid.Float64Range(-1, 2e15).Draw(t, "load")), units.Duration(rapid.Int64Range(0, 40).Draw(t, "age") * 1e9)})
 		}
 		return b
 	case "signal":
@@ -141,10 +141,9 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 		id := pick("s1", "s2")
 		staged, _ := s.Staged.Get(id)
 		sum := sha256.Sum256(bytes.Join(staged.Chunks, nil))
-		n := len(staged.Chunks)
-		if n > 1 {
-			n = 1 // two concatenated bodies do not decode
-		}
+		n := min(len(staged.Chunks),
+			// two concatenated bodies do not decode
+			1)
 		return CommitStaged{id, sum[:], n}
 	}
 }
@@ -199,7 +198,7 @@ func drawConfig(t *rapid.T) policy.Config {
 		c.Regions = append(c.Regions, policy.Region{Name: r, Provider: "aws"})
 		p := policy.Pool{Name: r, Region: r, Monitor: "web", MinAvailable: units.Amount{Count: rapid.IntRange(0, 1).Draw(t, "min")}}
 		for j, e := range []string{"a", "b"}[:rapid.IntRange(1, 2).Draw(t, "endpoints")] {
-			ep := policy.Endpoint{Name: e, Address: netip.AddrFrom4([4]byte{10, byte(i), 0, byte(j)}), Weight: rapid.SampledFrom([]*int{nil, ptr(0), ptr(5)}).Draw(t, "weight")}
+			ep := policy.Endpoint{Name: e, Address: netip.AddrFrom4([4]byte{10, byte(i), 0, byte(j)}), Weight: rapid.SampledFrom([]*int{nil, new(0), new(5)}).Draw(t, "weight")}
 			if rapid.IntRange(0, 5).Draw(t, "cname") == 0 {
 				ep = policy.Endpoint{Name: e, Hostname: name("lb.example.net")}
 			}

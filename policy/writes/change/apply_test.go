@@ -28,7 +28,7 @@ func TestFeatureLevel(t *testing.T) {
 	cl.accept(RaiseFeature{1})
 	cl.accept(RaiseFeature{0}) // a lower level has no effect
 	mustEqual(t, "the feature level", cl.s.Feature, 1)
-	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "old", Feature: 0}})
+	cl.accept(PutMember{ID: "m2", Node: "old", Feature: 0})
 	cl.reject(apierr.Conflict, "node old is at feature level 0; upgrade it before level 1", RaiseFeature{1})
 
 	// A level above this version's must stop the node, which cannot know what it means.
@@ -44,11 +44,11 @@ func TestFeatureLevel(t *testing.T) {
 
 func TestMembers(t *testing.T) {
 	cl := startCluster(t)
-	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2"}})
-	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Region: "eu"}})
-	cl.reject(apierr.Conflict, `node "ns2" is in the cluster already with id m2`, PutMember{Member: policy.Member{ID: "m9", Node: "ns2"}})
-	cl.accept(PutMember{Member: policy.Member{ID: "m4", Node: "ns4", Cluster: "192.0.2.4:7300"}})
-	cl.reject(apierr.Conflict, "ns4 already uses the address 192.0.2.4:7300", PutMember{Member: policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.4:7300", Agent: true, Feature: feature.Latest}})
+	cl.accept(PutMember{ID: "m2", Node: "ns2"})
+	cl.accept(PutMember{ID: "m2", Node: "ns2", Region: "eu"})
+	cl.reject(apierr.Conflict, `node "ns2" is in the cluster already with id m2`, PutMember{ID: "m9", Node: "ns2"})
+	cl.accept(PutMember{ID: "m4", Node: "ns4", Cluster: "192.0.2.4:7300"})
+	cl.reject(apierr.Conflict, "ns4 already uses the address 192.0.2.4:7300", PutMember{ID: "a1", Node: "probe1", Cluster: "192.0.2.4:7300", Agent: true, Feature: feature.Latest})
 
 	agent := policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.5:7300", Agent: true, Feature: feature.Latest}
 	for want, spoil := range map[string]func(*policy.Member){
@@ -65,13 +65,13 @@ func TestMembers(t *testing.T) {
 
 	agent.Absent = true
 	cl.accept(PutMember{Member: agent})
-	cl.reject(apierr.Invalid, "applies only to probe-only agents", PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Absent: true}})
+	cl.reject(apierr.Invalid, "applies only to probe-only agents", PutMember{ID: "m2", Node: "ns2", Absent: true})
 	cl.accept(DeleteMember{ID: "m4"})
-	cl.reject(apierr.Invalid, "needs an id and a node label", PutMember{Member: policy.Member{ID: "m9"}})
+	cl.reject(apierr.Invalid, "needs an id and a node label", PutMember{ID: "m9"})
 	cl.accept(DeleteMember{"m2"})
 	cl.reject(apierr.NotFound, `no member with id "m2"`, DeleteMember{"m2"})
-	cl.reject(apierr.Conflict, "member m2 was removed from the cluster", PutMember{Member: policy.Member{ID: "m2", Node: "ns2"}})
-	cl.accept(PutMember{Member: policy.Member{ID: "m3", Node: "ns2"}})
+	cl.reject(apierr.Conflict, "member m2 was removed from the cluster", PutMember{ID: "m2", Node: "ns2"})
+	cl.accept(PutMember{ID: "m3", Node: "ns2"})
 }
 
 func TestRequestIsAppliedOnce(t *testing.T) {
@@ -198,7 +198,7 @@ func TestIfMatch(t *testing.T) {
 	}
 
 	// An existing zone fails a create-only write.
-	cl.rejectChange(apierr.Stale, "", Change{IfMatch: ptr(uint64(0)), Body: PutZone{changed}})
+	cl.rejectChange(apierr.Stale, "", Change{IfMatch: new(uint64(0)), Body: PutZone{changed}})
 }
 
 // The configuration has its own revision, which verdicts and zones do not raise. Unchanged objects keep their
@@ -206,7 +206,7 @@ func TestIfMatch(t *testing.T) {
 func TestRevisions(t *testing.T) {
 	cl := startCluster(t)
 	rev, conf := cl.s.Revision, cl.s.ConfigRevision
-	cl.accept(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Up, Ramp: 100}}}})
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{{Check: "us/a@web", Status: policy.Up, Ramp: 100}}})
 	cl.accept(ExpireControls{})
 	if cl.s.Revision != rev || cl.s.ConfigRevision != conf {
 		t.Fatal("a verdict raised the revision")
@@ -252,7 +252,7 @@ func TestSecrets(t *testing.T) {
 func TestVerdicts(t *testing.T) {
 	cl := startCluster(t)
 	up := func(check string) policy.VerdictChange {
-		return policy.VerdictChange{Verdict: policy.Verdict{Check: check, Status: policy.Up, Ramp: 100}}
+		return policy.VerdictChange{Check: check, Status: policy.Up, Ramp: 100}
 	}
 	cl.accept(RecordVerdicts{[]policy.VerdictChange{up("us/a@web"), up("us/gone@web"), up("gone/a@web"), up("us/a@other"), up("eu/b@web")}})
 	mustList(t, "the verdicts", keys(cl.s.Verdicts), "eu/b@web", "us/a@web")
@@ -304,7 +304,7 @@ func TestEncodeRejectsUndecodableChanges(t *testing.T) {
 	for what, b := range map[string]Body{
 		"a zone without a name": DeleteZone{}, "no zone": PutZone{},
 		"a status that is none": RecordVerdicts{[]policy.VerdictChange{{Was: 9}}},
-		"a number that is none": PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &location.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}},
+		"a number that is none": PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &location.Place{Lat: new(nan()), Lon: new(0.0)}}}}},
 	} {
 		if _, err := Encode(Change{Body: b}); err == nil {
 			t.Errorf("%s is written down", what)
@@ -317,7 +317,7 @@ func TestEncodeRejectsUndecodableChanges(t *testing.T) {
 
 	// Applied without encoding, as in a dry run, such a change is only rejected.
 	cl := startCluster(t)
-	for _, b := range []Body{PutZone{}, PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &location.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}}} {
+	for _, b := range []Body{PutZone{}, PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &location.Place{Lat: new(nan()), Lon: new(0.0)}}}}}} {
 		if _, o, err := Apply(cl.s, 99, Change{Body: b}); err != nil || o.Refused == nil || o.Refused.Kind != apierr.Invalid {
 			t.Errorf("Apply(%s) = %+v, %v; want an Invalid refusal and no error", KindOf(b), o, err)
 		}

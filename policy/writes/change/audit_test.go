@@ -220,7 +220,7 @@ func TestRollbackIsRefused(t *testing.T) {
 	}
 
 	cl.accept(Rollback{Revision: zoned})
-	cl.rejectChange(apierr.Stale, "based on 3", Change{Actor: "a", IfMatch: ptr(uint64(3)), Body: Rollback{Revision: start}})
+	cl.rejectChange(apierr.Stale, "based on 3", Change{Actor: "a", IfMatch: new(uint64(3)), Body: Rollback{Revision: start}})
 }
 
 // A change too large for the audit log gives a warning, and no rollback can go past it.
@@ -266,8 +266,8 @@ func TestAuditOmitsOversizedChange(t *testing.T) {
 func TestEveryTableIsAudited(t *testing.T) {
 	leave := strings.Fields("IDs Unpruned EntryPoints FailingReceivers Zones Takeovers Lingering Arrivals Released Verdicts Removed Staged Requests RequestLog Updates Certificates Latencies Loads Sources Retractions NameLosses Undrains Registrants Registrations EmptiedDrains FormerAddresses FormerTokens Sheds Weights Primaries Handovers Notified Incidents Audit AuditKept Paces Schedules Reports Resolutions Editions Flats Fetched") // zones are audited separately
 	s, shown := reflect.TypeFor[policy.State](), len(leave)
-	for i := range s.NumField() {
-		if strings.HasSuffix(s.Field(i).Type.String(), "Table") {
+	for field := range s.Fields() {
+		if strings.HasSuffix(field.Type.String(), "Table") {
 			shown--
 		}
 	}

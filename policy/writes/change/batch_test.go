@@ -15,9 +15,9 @@ func TestBatchIsOneChange(t *testing.T) {
 	a := rdata(t, dnszone.TypeA, "192.0.2.9")
 	o := cl.accept(Batch{[]Part{
 		{nil, "", PutZone{zone(t, "example.net", "www.example.net A")}},
-		{ptr(cl.zone().Rev), "", EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("x.example.com"), dnszone.TypeA, 5, a}}}},
-		{ptr(cl.zone().Rev), "", EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{RRsetExists, name("x.example.com"), dnszone.TypeA, nil}}, Updates: []Update{{Add, name("y.example.com"), dnszone.TypeA, 5, a}}}},
-		{ptr(cl.s.ConfigRevision), "", PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "sa"}}}, Merge: true}},
+		{new(cl.zone().Rev), "", EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("x.example.com"), dnszone.TypeA, 5, a}}}},
+		{new(cl.zone().Rev), "", EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{RRsetExists, name("x.example.com"), dnszone.TypeA, nil}}, Updates: []Update{{Add, name("y.example.com"), dnszone.TypeA, 5, a}}}},
+		{new(cl.s.ConfigRevision), "", PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "sa"}}}, Merge: true}},
 		{nil, "", PutControl{Target: "region/us", Action: policy.Drain}},
 		{nil, "of its own", PutControl{Target: "region/eu", Action: policy.Drain}},
 	}})
@@ -37,8 +37,8 @@ func TestBatchIsOneChange(t *testing.T) {
 	}
 
 	// IfMatch is checked for each part and for the batch as a whole.
-	cl.reject(apierr.Stale, "change 1 of 1 (zone.delete) was refused, so nothing was changed: zone example.net is now at revision", Batch{[]Part{{ptr(before), "", DeleteZone{name("example.net")}}}})
-	cl.rejectChange(apierr.Stale, "the state is now at revision", Change{IfMatch: ptr(before), Reason: "r", Body: Batch{[]Part{{nil, "", DeleteZone{name("example.net")}}}}})
+	cl.reject(apierr.Stale, "change 1 of 1 (zone.delete) was refused, so nothing was changed: zone example.net is now at revision", Batch{[]Part{{new(before), "", DeleteZone{name("example.net")}}}})
+	cl.rejectChange(apierr.Stale, "the state is now at revision", Change{IfMatch: new(before), Reason: "r", Body: Batch{[]Part{{nil, "", DeleteZone{name("example.net")}}}}})
 }
 
 func itoa(n uint64) string { return strconv.FormatUint(n, 10) }
@@ -54,7 +54,7 @@ func TestBatchIsRejectedAtomically(t *testing.T) {
 		{apierr.Conflict, "/changes/1/updates/1", edit(Update{DeleteName, name("x.example.com"), 0, 0, nil}, Update{DeleteRRset, name("example.com"), dnszone.TypeNS, 0, nil})},
 		{apierr.Conflict, "/changes/1/prerequisites/0", Part{nil, "", EditZone{Zone: name("example.net"), Prerequisites: []Prerequisite{{NameNotInUse, name("example.net"), 0, nil}}}}},
 		{apierr.NotFound, "/changes/1", Part{nil, "", DeleteZone{name("example.org")}}},
-		{apierr.Stale, "/changes/1", Part{ptr(uint64(99)), "", DeleteZone{name("example.net")}}},
+		{apierr.Stale, "/changes/1", Part{new(uint64(99)), "", DeleteZone{name("example.net")}}},
 		{apierr.Invalid, "/changes/1/regions/0/name", Part{nil, "", PutConfig{Config: policy.Config{Regions: []policy.Region{{}}}, Merge: true}}},
 		{apierr.NotFound, "/changes/1", Part{nil, "", PutControl{Target: "region/mars", Action: policy.Drain}}},
 	} {

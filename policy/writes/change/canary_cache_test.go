@@ -14,7 +14,7 @@ import (
 // other change recomputes it.
 func TestTrialCacheMatchesFreshApply(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Review).withEditors()
-	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
+	cl.accept(PutMember{ID: "m2", Node: "ns2", Feature: feature.Latest})
 	cl.accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "places", Kinds: []string{"place"}}}}})
 
 	without := cl.s.Config()
@@ -54,7 +54,7 @@ func TestTrialCacheMatchesFreshApply(t *testing.T) {
 
 	verify("the start", false)
 	for _, check := range []string{"us/a@web", "us/b@web", "eu/a@web"} {
-		cl.accept(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: check, Status: policy.Down}}}})
+		cl.accept(RecordVerdicts{[]policy.VerdictChange{{Check: check, Status: policy.Down}}})
 		verify("the verdict on "+check, true)
 	}
 

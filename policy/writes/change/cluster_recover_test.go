@@ -13,9 +13,9 @@ import (
 // lost nodes may have used.
 func TestRecoverCluster(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Latest)
-	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
-	cl.accept(PutMember{Member: policy.Member{ID: "a1", Node: "probe", Cluster: "192.0.2.9:7300", Feature: feature.Latest, Agent: true}})
-	cl.accept(PutMember{Member: policy.Member{ID: "m3", Node: "ns3", Feature: feature.Latest}})
+	cl.accept(PutMember{ID: "m2", Node: "ns2", Feature: feature.Latest})
+	cl.accept(PutMember{ID: "a1", Node: "probe", Cluster: "192.0.2.9:7300", Feature: feature.Latest, Agent: true})
+	cl.accept(PutMember{ID: "m3", Node: "ns3", Feature: feature.Latest})
 	cl.accept(DeleteMember{"m3"})
 	before := cl.s
 	now := before.Clock + int64(90*time.Minute)
@@ -44,5 +44,5 @@ func TestRecoverCluster(t *testing.T) {
 
 	again := &testCluster{t: t, s: s, index: s.Index}
 	again.reject(apierr.Conflict, "with a new ID", RecoverCluster{Member: policy.Member{ID: "m1", Node: "ns1"}})
-	again.accept(PutMember{Member: policy.Member{ID: "m5", Node: "ns2", Feature: feature.Latest}})
+	again.accept(PutMember{ID: "m5", Node: "ns2", Feature: feature.Latest})
 }

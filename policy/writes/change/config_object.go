@@ -192,7 +192,7 @@ func (tx *txn) inUseError(object string, err error) error {
 	}
 
 	inUse := apierr.Errorf(apierr.Conflict, "%s is in use by %s; remove those references first", object, text)
-	inUse.Sentence = &message.Sentence{Reason: message.Reason{Code: message.InUse, Args: listed}, Text: inUse.Message}
+	inUse.Sentence = &message.Sentence{Code: message.InUse, Args: listed, Text: inUse.Message}
 	return inUse
 }
 

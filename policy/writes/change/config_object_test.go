@@ -28,7 +28,7 @@ func TestPutObjectTouchesNothingElse(t *testing.T) {
 	eu, _ := cl.s.Pools.Get("eu")
 	p := us.Spec
 	p.MinAvailable.Count = 1
-	o := cl.acceptChange(Change{IfMatch: ptr(us.Rev), Body: putPool(p)})
+	o := cl.acceptChange(Change{IfMatch: new(us.Rev), Body: putPool(p)})
 	mustEqual(t, "the outcome's revision", o.Revision, cl.s.Revision)
 	got, _ := cl.s.Pools.Get("us")
 	mustEqual(t, "the pool's", got.Rev, o.Revision)
@@ -38,10 +38,10 @@ func TestPutObjectTouchesNothingElse(t *testing.T) {
 
 	// IfMatch refers to the object's revision, not the configuration's. A delayed request is rejected, and one for
 	// another object is not (I-03).
-	cl.rejectChange(apierr.Stale, `pool "us" is now at revision`, Change{IfMatch: ptr(us.Rev), Body: putPool(p)})
+	cl.rejectChange(apierr.Stale, `pool "us" is now at revision`, Change{IfMatch: new(us.Rev), Body: putPool(p)})
 	e := eu.Spec
 	e.MinAvailable.Count = 1
-	cl.acceptChange(Change{IfMatch: ptr(eu.Rev), Body: putPool(e)})
+	cl.acceptChange(Change{IfMatch: new(eu.Rev), Body: putPool(e)})
 
 	// An unchanged object creates no revision.
 	rev := cl.s.Revision
@@ -52,13 +52,13 @@ func TestPutObjectTouchesNothingElse(t *testing.T) {
 func TestPutObjectCreateOnly(t *testing.T) {
 	cl := reviewLevelCluster(t)
 	p := pool("sa", "us", policy.Endpoint{Name: "a", Address: netip.MustParseAddr("192.0.2.77")})
-	cl.rejectChange(apierr.Stale, `pool "us" is now at revision`, Change{IfMatch: ptr(uint64(0)), Body: putPool(pool("us", "us"))})
-	cl.acceptChange(Change{IfMatch: ptr(uint64(0)), Body: putPool(p)})
+	cl.rejectChange(apierr.Stale, `pool "us" is now at revision`, Change{IfMatch: new(uint64(0)), Body: putPool(pool("us", "us"))})
+	cl.acceptChange(Change{IfMatch: new(uint64(0)), Body: putPool(p)})
 	if !cl.s.IDs.Has("pool/sa") || !cl.s.IDs.Has("endpoint/sa/a") {
 		t.Error("it has no ids")
 	}
 
-	cl.rejectChange(apierr.Stale, `pool "sa" is now at revision`, Change{IfMatch: ptr(uint64(0)), Body: putPool(p)})
+	cl.rejectChange(apierr.Stale, `pool "sa" is now at revision`, Change{IfMatch: new(uint64(0)), Body: putPool(p)})
 	cl.reject(apierr.Invalid, `there is no region "mars"`, putPool(pool("x", "mars")))
 	us, _ := cl.s.Pools.Get("us")
 	us.Spec.Endpoints = slices.Clone(us.Spec.Endpoints)
@@ -90,8 +90,8 @@ func TestDeleteObjectThatIsInUse(t *testing.T) {
 	cl.reject(apierr.Invalid, "is not a configuration object; use KIND/NAME, such", DeleteObject{Object: "pool/"}) // never all (I-05)
 	cl.accept(putPool(pool("sa", "us", policy.Endpoint{Name: "a", Address: netip.MustParseAddr("192.0.2.77")})))
 	rev := cl.s.ConfigRevision
-	cl.rejectChange(apierr.Stale, `pool "sa" is now at revision`, Change{IfMatch: ptr(rev - 1), Body: DeleteObject{Object: "pool/sa"}})
-	cl.acceptChange(Change{IfMatch: ptr(rev), Body: DeleteObject{Object: "pool/sa"}})
+	cl.rejectChange(apierr.Stale, `pool "sa" is now at revision`, Change{IfMatch: new(rev - 1), Body: DeleteObject{Object: "pool/sa"}})
+	cl.acceptChange(Change{IfMatch: new(rev), Body: DeleteObject{Object: "pool/sa"}})
 
 	if cl.s.Pools.Has("sa") || cl.s.IDs.Has("pool/sa") || cl.s.IDs.Has("endpoint/sa/a") || cl.s.ConfigRevision == rev {
 		t.Error("something of it is left")
@@ -116,9 +116,9 @@ func TestObjectsInABatch(t *testing.T) {
 	us, _ := cl.s.Pools.Get("us")
 	fresh := pool("sa", "sa", policy.Endpoint{Name: "a", Address: netip.MustParseAddr("192.0.2.77")})
 	cl.accept(Batch{[]Part{
-		{ptr(uint64(0)), "", PutObject{Config: policy.Config{Regions: []policy.Region{{Name: "sa"}}}}},
-		{ptr(uint64(0)), "", putPool(fresh)},
-		{ptr(us.Rev), "", putPool(us.Spec)},
+		{new(uint64(0)), "", PutObject{Config: policy.Config{Regions: []policy.Region{{Name: "sa"}}}}},
+		{new(uint64(0)), "", putPool(fresh)},
+		{new(us.Rev), "", putPool(us.Spec)},
 	}})
 
 	cl.reject(apierr.Conflict, "change 1 of 2 (object.delete) was refused, so nothing was changed: region/sa is in use by pool/sa", Batch{[]Part{

@@ -54,11 +54,11 @@ func TestEveryKindKeepsItsOwner(t *testing.T) {
 
 		s := policy.NewState()
 		var c policy.Config
-		kind.Add(&c, with(ptr("")))
+		kind.Add(&c, with(new("")))
 		mustEqual(t, "the level of a "+kind.Text+" with an owner", c.Feature(), feature.Owners)
-		kind.Set(s, "x", with(ptr("terraform")), 1)
+		kind.Set(s, "x", with(new("terraform")), 1)
 		mustEqual(t, "the kept owner of a "+kind.Text, policy.OwnerName(kind.OwnerOf(kind.Inherit(s, "x", with(nil)))), "terraform")
-		mustEqual(t, "the removed owner of a "+kind.Text, kind.OwnerOf(kind.Inherit(s, "x", with(ptr("")))), nil)
+		mustEqual(t, "the removed owner of a "+kind.Text, kind.OwnerOf(kind.Inherit(s, "x", with(new("")))), nil)
 	}
 }
 
@@ -68,14 +68,14 @@ func TestOwnerIsKeptTakenAndRemoved(t *testing.T) {
 		return cl.accept(PutObject{Config: policy.Config{Regions: []policy.Region{{Name: "sa", Owner: owner, Provider: provider}}}})
 	}
 	owner := func() string { return policy.OwnerName(cl.s.Regions.Ref("sa").Spec.Owner) }
-	created := put(ptr("terraform"), "aws").Revision
+	created := put(new("terraform"), "aws").Revision
 	mustList(t, "the warnings of a write without changes", put(nil, "aws").Warnings)
 	mustEqual(t, "the revision", cl.s.Revision, created)
 	mustWarnWithCode(t, put(nil, "gcp"), message.OwnedChanged, "region sa is managed by terraform")
 	mustEqual(t, "the owner", owner(), "terraform")
-	mustList(t, "the warnings of the owner's write", put(ptr("terraform"), "aws").Warnings)
-	mustWarnWithCode(t, put(ptr("git"), "aws"), message.OwnerChanged, "was managed by terraform, and is now managed by git")
-	mustWarnWithCode(t, put(ptr(""), "aws"), message.OwnerChanged, "was managed by git")
+	mustList(t, "the warnings of the owner's write", put(new("terraform"), "aws").Warnings)
+	mustWarnWithCode(t, put(new("git"), "aws"), message.OwnerChanged, "was managed by terraform, and is now managed by git")
+	mustWarnWithCode(t, put(new(""), "aws"), message.OwnerChanged, "was managed by git")
 	mustEqual(t, "the removed owner", cl.s.Regions.Ref("sa").Spec.Owner, nil)
 
 	for bad, why := range map[string]string{strings.Repeat("é", 101): "101 characters", "a\nb": "cannot be printed", "a\u202eb": "cannot be printed"} {
@@ -110,7 +110,7 @@ func TestPruningLeavesOwnedObjects(t *testing.T) {
 func TestPoolKeepsForeignEndpoints(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Owners)
 	p := pool("web", "us", ownedEndpoint("own", "terraform", 1))
-	p.Owner = ptr("terraform")
+	p.Owner = new("terraform")
 	cl.accept(putPool(p))
 	cl.accept(PutEndpoint{Pool: "web", Endpoint: ownedEndpoint("eu", "terraform:eu", 2)})
 	cl.accept(PutEndpoint{Pool: "web", Endpoint: ownedEndpoint("plain", "", 3)})
@@ -157,7 +157,7 @@ func TestUndoAndRollbackRestoreOwnersExactly(t *testing.T) {
 
 func TestEndpointPreconditionsAndPointers(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Owners)
-	create := Change{IfMatch: ptr(uint64(0)), Body: PutEndpoint{Pool: "us", Endpoint: ownedEndpoint("c", "x", 3)}}
+	create := Change{IfMatch: new(uint64(0)), Body: PutEndpoint{Pool: "us", Endpoint: ownedEndpoint("c", "x", 3)}}
 	cl.acceptChange(create)
 	cl.rejectChange(apierr.Stale, `already has an endpoint "c"`, create)
 	cl.reject(apierr.NotFound, `there is no pool "mars"`, DeleteEndpoint{Pool: "mars", Name: "a"})

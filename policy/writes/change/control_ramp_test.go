@@ -88,7 +88,7 @@ func TestRampWaitsForSafety(t *testing.T) {
 
 	// A ramp whose final step would be unsafe does not start.
 	cl.reject(apierr.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Over: units.Duration(time.Hour)}})
-	cl.reject(apierr.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Share, Share: ptr(0)})
+	cl.reject(apierr.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Share, Share: new(0)})
 	cl.reject(apierr.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.ForceDown})
 }
 
@@ -123,16 +123,16 @@ func TestControlsRefused(t *testing.T) {
 		b        PutControl
 	}{
 		{`set the percentage of its usual clients that the target keeps (0 to 100), such as "share": 20`, PutControl{Target: "region/us", Action: policy.Share}},
-		{"share must be between 0 and 100 percent, not 101", PutControl{Target: "region/us", Action: policy.Share, Share: ptr(101)}},
-		{"the key \"share\" applies only to the share action", PutControl{Target: "region/us", Action: policy.Drain, Share: ptr(1)}},
-		{"a share on a whole service, because", PutControl{Target: "service/www.example.com", Action: policy.Share, Share: ptr(1)}},
+		{"share must be between 0 and 100 percent, not 101", PutControl{Target: "region/us", Action: policy.Share, Share: new(101)}},
+		{"the key \"share\" applies only to the share action", PutControl{Target: "region/us", Action: policy.Drain, Share: new(1)}},
+		{"a share on a whole service, because", PutControl{Target: "service/www.example.com", Action: policy.Share, Share: new(1)}},
 		{"a force-up takes effect immediately; only", PutControl{Target: "region/us", Action: policy.ForceUp, Ramp: ramp(50, 0)}},
 		{"must start", PutControl{Target: "region/us", Action: policy.Drain, Ramp: ramp(50, 50, 0)}},
 		{"end at 20; add the final value, 0", PutControl{Target: "region/us", Action: policy.Drain, Ramp: ramp(50, 20)}},
 		{"the time between steps (\"every\") must be between 1s and 24h0m0s, not 0s", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{0}}}},
 		{"the \"over\" setting (how long the gradual traffic move takes) is too short: 1s cannot fit 10 steps at least 1s apart; use 9s or more", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: units.Duration(time.Second)}}},
 		{`is either {"over"`, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{}}},
-		{"changes nothing; remove", PutControl{Target: "region/us", Action: policy.Share, Share: ptr(100), Ramp: ramp(50)}},
+		{"changes nothing; remove", PutControl{Target: "region/us", Action: policy.Share, Share: new(100), Ramp: ramp(50)}},
 		{"the ramp is not valid", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: units.Duration(time.Minute), PauseWhen: []string{"load:pool/us>90"}}}},
 	} {
 		cl.reject(apierr.Invalid, c.fragment, c.b)

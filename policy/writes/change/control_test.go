@@ -72,7 +72,7 @@ func TestDrainRules(t *testing.T) {
 	cl = startCluster(t)
 	var edges []policy.VerdictChange
 	for _, c := range cl.s.Checks() {
-		edges = append(edges, policy.VerdictChange{Verdict: policy.Verdict{Check: c.ID, Status: policy.Down, Ramp: 100}})
+		edges = append(edges, policy.VerdictChange{Check: c.ID, Status: policy.Down, Ramp: 100})
 	}
 	cl.accept(RecordVerdicts{edges})
 	cl.accept(drain("region/us"))

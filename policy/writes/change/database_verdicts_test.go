@@ -30,7 +30,7 @@ func address(n byte) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, 80 +
 
 // roleVerdict returns a verdict that an endpoint of pool db is up with a replication role and term.
 func roleVerdict(endpoint, role string, term uint64) policy.VerdictChange {
-	return policy.VerdictChange{Verdict: policy.Verdict{Check: "db/" + endpoint + "@db", Status: policy.Up, Ramp: 100, Standing: &policy.ReplicationStatus{Role: role, Term: term, Cluster: 1}}}
+	return policy.VerdictChange{Check: "db/" + endpoint + "@db", Status: policy.Up, Ramp: 100, Standing: &policy.ReplicationStatus{Role: role, Term: term, Cluster: 1}}
 }
 
 func TestPrimaryFollowsVerdicts(t *testing.T) {

@@ -101,7 +101,7 @@ func TestBlockedUnsigningChangesNothing(t *testing.T) {
 	cl.transferIn(signedElsewhere(t, apex, keyRecord(9)))
 	cl.advanceSigningTo(rollover.Leaving, apex)
 	s := cl.signing(apex)
-	findings := ZoneFindings{Zone: s.Zone, Findings: rollover.Findings{Changed: s.Changed, Parent: parentWith(apex)}}
+	findings := ZoneFindings{Zone: s.Zone, Changed: s.Changed, Parent: parentWith(apex)}
 	mustEqual(t, "unchanged", sameJSON(findings.Next(cl.s, rollover.LogPosition{Clock: cl.s.Clock + int64(time.Hour)}), s), true)
 	mustEqual(t, "explained", strings.Contains(fmt.Sprint(rollover.Warnings(cl.s, zoneNamed(cl.s, apex))), "do not cover its services"), true)
 }

@@ -35,7 +35,7 @@ func mustEncodeBody(t testingT, b Body) []byte {
 
 // putRegion returns a change that puts a region at a latitude.
 func putRegion(name string, lat float64) PutObject {
-	return PutObject{Config: policy.Config{Regions: []policy.Region{{Name: name, Place: &location.Place{Lat: ptr(lat), Lon: ptr(1.0)}}}}}
+	return PutObject{Config: policy.Config{Regions: []policy.Region{{Name: name, Place: &location.Place{Lat: new(lat), Lon: new(1.0)}}}}}
 }
 
 func TestDraftIsPublishedAtomically(t *testing.T) {
@@ -94,7 +94,7 @@ func (cl *testCluster) withEditors() *testCluster {
 
 // withSpareNode adds a node to the cluster that is not part of the canary, and returns b.
 func (b StartCanary) withSpareNode(cl *testCluster) StartCanary {
-	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
+	cl.accept(PutMember{ID: "m2", Node: "ns2", Feature: feature.Latest})
 	return b
 }
 
@@ -121,8 +121,8 @@ func TestReviewRuleRequiresApproval(t *testing.T) {
 	cl.acceptChange(Change{Actor: "anna", Body: PutDraft{ID: id, Title: "mended", Body: mustEncodeBody(t, Batch{[]Part{{Body: putRegion("sa", 2)}}})}})
 	cl.rejectChange(apierr.Unsafe, "valid approvals so far: 0", Change{Actor: "anna", Body: PublishDraft{id}}) // the reviews were of the old content
 	v, _ := cl.s.Drafts.Get(id)
-	cl.rejectChange(apierr.Stale, "what is in the draft", Change{Actor: "bert", IfMatch: ptr(v.Version - 1), Body: ReviewDraft{ID: id, Approve: true}})
-	cl.acceptChange(Change{Actor: "bert", IfMatch: ptr(v.Version), Body: ReviewDraft{ID: id, Approve: true}})
+	cl.rejectChange(apierr.Stale, "what is in the draft", Change{Actor: "bert", IfMatch: new(v.Version - 1), Body: ReviewDraft{ID: id, Approve: true}})
+	cl.acceptChange(Change{Actor: "bert", IfMatch: new(v.Version), Body: ReviewDraft{ID: id, Approve: true}})
 	gone := cl.s
 	cl.s = cl.s.Clone()
 	cl.s.Tokens.Delete("bert") // a revoked reviewer's approval no longer counts
@@ -136,7 +136,7 @@ func TestReviewRuleRequiresApproval(t *testing.T) {
 
 func TestCanary(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Review).withEditors()
-	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
+	cl.accept(PutMember{ID: "m2", Node: "ns2", Feature: feature.Latest})
 	cl.accept(PutSignal{Name: "slo", Status: policy.Up, MaxAge: units.Duration(time.Hour)})
 	id := cl.createDraft("anna", putRegion("sa", 1))
 	minute := units.Duration(time.Minute)
@@ -191,7 +191,7 @@ func TestCanary(t *testing.T) {
 		t.Fatalf("%+v when the signal is stale", end)
 	}
 
-	cl.accept(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Down}}, {Verdict: policy.Verdict{Check: "us/b@web", Status: policy.Down}}}})
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{{Check: "us/a@web", Status: policy.Down}, {Check: "us/b@web", Status: policy.Down}}})
 	if end, ok := new(CanaryCache).NextCanaryChange(cl.s, v(), cl.s.Clock).(EndCanary); !ok || !strings.Contains(end.Problem, "of pool/us are down") {
 		t.Fatalf("%+v when the pool is down", end)
 	}

@@ -49,7 +49,7 @@ func (dc *drillCluster) setVerdicts(status policy.Status, pools ...string) {
 	var edges []policy.VerdictChange
 	for _, p := range pools {
 		for _, e := range []string{"a", "b"} {
-			edges = append(edges, policy.VerdictChange{Verdict: policy.Verdict{Check: p + "/" + e + "@web", Status: status, Ramp: 100}})
+			edges = append(edges, policy.VerdictChange{Check: p + "/" + e + "@web", Status: status, Ramp: 100})
 		}
 	}
 	dc.applyNow(RecordVerdicts{edges})

@@ -48,7 +48,7 @@ func fullDrillPlan() policy.DrillPlan {
 // sampleChanges returns one change of every kind, with as many fields set as possible.
 func sampleChanges(t testingT) []Change {
 	conf := config("us", "eu")
-	conf.Regions[0].Place = &location.Place{Lat: ptr(38.5), Lon: ptr(-77.25)}
+	conf.Regions[0].Place = &location.Place{Lat: new(38.5), Lon: new(-77.25)}
 	conf.Regions[1].Place = &location.Place{IATA: "FRA"}
 	conf.Monitors = append(conf.Monitors,
 		monitor.Monitor{Name: "api", HTTPS: &monitor.HTTPCheck{Host: "{service}", SNI: "{service}", Path: "/x", Status: monitor.HTTPStatuses(200, 204), Insecure: true, Authorization: &secrets.Ref{Secret: "token"}},
@@ -56,14 +56,14 @@ func sampleChanges(t testingT) []Change {
 		monitor.Monitor{Name: "port", TCP: &monitor.TCPCheck{Port: 25}})
 	conf.Pools[0].MinAvailable.Count = 1
 	conf.Pools[0].Endpoints = append(conf.Pools[0].Endpoints, policy.Endpoint{
-		Name: "lb", Hostname: name("x.elb.example.net"), Region: "eu", AZ: "a", Weight: ptr(0), Labels: map[string]string{"tier": "gold", "a": "b"},
+		Name: "lb", Hostname: name("x.elb.example.net"), Region: "eu", AZ: "a", Weight: new(0), Labels: map[string]string{"tier": "gold", "a": "b"},
 		Probe: &monitor.ProbeTarget{Address: netip.MustParseAddr("10.0.0.5"), Port: 9000}})
 	conf.Services[0].Names = []dnszone.Name{name("*.app.example.com")}
 	conf.Services[0].LastResort = &policy.LastResort{Mode: policy.ResortAll}
 	conf.Services[0].Families = "independent"
 	conf.Services[0].Steer = policy.Steering{MinAvailable: 1, Nearest: []policy.Branch{
-		{Steering: policy.Steering{Pool: "us"}, Bias: 10, Weight: ptr(3)},
-		{Steering: policy.Steering{Failover: []policy.Branch{branch("eu"), {Steering: policy.Steering{Weighted: []policy.Branch{branch("us")}}}}}, Place: &location.Place{Cloud: "aws/eu-central-1"}},
+		{Pool: "us", Bias: 10, Weight: new(3)},
+		{Failover: []policy.Branch{branch("eu"), {Weighted: []policy.Branch{branch("us")}}}, Place: &location.Place{Cloud: "aws/eu-central-1"}},
 	}}
 	conf.Regions[0].Capacity = &policy.Capacity{Limit: 1e6}
 	conf.Pools[0].Capacity = &policy.Capacity{Limit: 1000.5, Low: 0.5, High: 0.75}
@@ -75,16 +75,16 @@ func sampleChanges(t testingT) []Change {
 	conf.Places = []location.Override{{CIDR: netip.MustParsePrefix("2001:db8::/32"), Country: "DE", Subdivision: "BY", City: "Munich", Continent: "EU"}, {ASN: 64500, Place: &location.Place{IATA: "SIN"}}}
 
 	conf.Services = append(conf.Services, policy.Service{Name: name("geo.example.com"), TTL: &policy.TTL{Max: 300, Min: 5}, Sticky: &policy.Sticky{IPv4: 20},
-		LastResort: &policy.LastResort{Steering: policy.Steering{Pool: "eu"}},
-		Steer: policy.Steering{Fence: true, Default: &policy.Steering{Template: "near"}, Geo: []policy.Branch{{Steering: policy.Steering{Pool: "eu"}, Match: &policy.Match{
+		LastResort: &policy.LastResort{Pool: "eu"},
+		Steer: policy.Steering{Fence: true, Default: &policy.Steering{Template: "near"}, Geo: []policy.Branch{{Pool: "eu", Match: &policy.Match{
 			CIDRs: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}, ASNs: []uint32{4294967295}, Subdivisions: []string{"US-CA"}, Countries: []string{"DE"}, Continents: []string{"EU"}}}}}},
 		policy.Service{Name: name("many.example.com"), Sticky: nil, Answers: 3, Steer: policy.Steering{Pool: "eu"}})
 
 	conf.SafetyRules = []policy.SafetyRule{{Name: "keep", Service: name("www.example.com"), AtLeast: &policy.AtLeast{Regions: 1}, AppliesTo: []string{"operator", "drill"}}}
 	member := policy.Member{ID: "6f1c", Node: "ns1", Region: "us", Cluster: "192.0.2.1:7300", API: "192.0.2.1:8080", DNS: []string{"192.0.2.1:53", "[2001:db8::1]:53"}, Feature: 1, Voter: true}
-	edge := policy.VerdictChange{Was: policy.Up, Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Down, Since: 123456789, Revision: 18446744073709551615,
-		Ballots: []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "refused"}, {Vantage: "ns2", Absent: "silent"}}, Penalty: units.Duration(time.Minute), PenaltyAt: 5, Ramp: 40}}
-	envelope := Change{Request: "r-1", Actor: "alice", Clock: 1_750_000_000_000_000_000, IfMatch: ptr(uint64(7)), Reason: "because \"we\" said <so>"}
+	edge := policy.VerdictChange{Was: policy.Up, Check: "us/a@web", Status: policy.Down, Since: 123456789, Revision: 18446744073709551615,
+		Ballots: []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "refused"}, {Vantage: "ns2", Absent: "silent"}}, Penalty: units.Duration(time.Minute), PenaltyAt: 5, Ramp: 40}
+	envelope := Change{Request: "r-1", Actor: "alice", Clock: 1_750_000_000_000_000_000, IfMatch: new(uint64(7)), Reason: "because \"we\" said <so>"}
 	with := func(b Body) Change {
 		c := envelope
 		c.Body = b
@@ -103,7 +103,7 @@ func sampleChanges(t testingT) []Change {
 		with(RecoverCluster{Member: member}),
 		with(PutZone{zone(t, "example.com", "www.example.com A", `a\.b.example.com TXT`, "*.example.com AAAA")}),
 		with(DeleteZone{name(`\000.example.com`)}),
-		with(RecordFetches{[]Fetch{{name("example.org"), 7, true, "why", false, &policy.CompletedTransfer{SOATimers: dnszone.SOATimers{Serial: 1, Refresh: 2, Retry: 3, Expire: 5}, Primary: "192.0.2.1:53", Incremental: true, SignaturesExpire: 9},
+		with(RecordFetches{[]Fetch{{name("example.org"), 7, true, "why", false, &policy.CompletedTransfer{Serial: 1, Refresh: 2, Retry: 3, Expire: 5, Primary: "192.0.2.1:53", Incremental: true, SignaturesExpire: 9},
 			[]byte{0, 1}, true, true, 1 << 63, []CatalogMember{{name("a.example"), "m1", name("catalog.example")}}, []dnszone.Name{name("b.example")}}}}),
 		with(RefreshZone{name("example.org"), true}),
 		with(RemoveSecondary{name("example.org")}),
@@ -124,7 +124,7 @@ func sampleChanges(t testingT) []Change {
 		with(CommitStaged{"s-1", bytes.Repeat([]byte{7}, 32), 301}),
 		with(RollCookies{policy.CookieLearn, policy.CookieKey{ID: "5c0a", Sealed: []byte{8, 0}}, "", 1_750_000_000_000_000_001}),
 		with(PutLatency{[]Measurement{{"192.0.2.0/24", "us", 12.5, 0}, {"country/DE", "eu", 0.25, 7}, {"asn/64500", "", 0, 0}}, units.Duration(time.Hour)}),
-		with(PutLoad{[]TargetLoad{{"pool/us", ptr(850.0), units.Duration(time.Minute)}, {"service/www.example.com", ptr(0.0), 0}}}),
+		with(PutLoad{[]TargetLoad{{"pool/us", new(850.0), units.Duration(time.Minute)}, {"service/www.example.com", new(0.0), 0}}}),
 		{Body: ExpireMeasured{}},
 		with(RememberLogs{[]feed.Source{{Target: "192.0.2.1", Log: "web1:access.log"}}}),
 		with(ForgetSource{"load/region/us"}),
@@ -171,7 +171,7 @@ func sampleChanges(t testingT) []Change {
 		with(PutObject{Config: policy.Config{Pools: conf.Pools[:1]}, Force: true}),
 		with(DeleteObject{Object: "pool/us", Force: true}),
 		with(PutUser{policy.User{Name: "anna", Password: []byte{1, 0}, Role: policy.RoleEditor, Scopes: policy.Scopes{"zone/example.com"}, Disabled: true}}),
-		with(UpdateUser{"anna", policy.RoleOperator, policy.Scopes{"pool/us"}, ptr(false), []byte{2, 0}, "5e55"}),
+		with(UpdateUser{"anna", policy.RoleOperator, policy.Scopes{"pool/us"}, new(false), []byte{2, 0}, "5e55"}),
 		with(DeleteUser{"anna"}),
 		with(PutSession{policy.Session{ID: "5e55", User: "anna", Token: "0a1b2c3d", Subject: "anna@example.com", Role: policy.RoleEditor, Scopes: policy.Scopes{"zone/*"}}}),
 		with(TouchSessions{[]string{"5e55", "5e56"}}),
@@ -203,7 +203,7 @@ func sampleChanges(t testingT) []Change {
 		with(ApproveDrill{"d17"}),
 		with(AbortDrill{"d17"}),
 		with(NoteSchedules{[]string{"weekly"}}),
-		with(PutReport{policy.EvacuationReport{ID: "d17", Kind: "drill", Title: "weekly", Drill: "d17", Plan: "weekly", Targets: []string{"region/us"}, Result: "done", RTO: units.Duration(90 * time.Second), Reached: units.Duration(31 * time.Second), Met: ptr(true),
+		with(PutReport{policy.EvacuationReport{ID: "d17", Kind: "drill", Title: "weekly", Drill: "d17", Plan: "weekly", Targets: []string{"region/us"}, Result: "done", RTO: units.Duration(90 * time.Second), Reached: units.Duration(31 * time.Second), Met: new(true),
 			At:    policy.EvacuationTimes{First: 1, Decided: 2, Committed: 3, Published: 4, Closed: 5, Restored: 6, Recovered: 7, Ended: 8},
 			Nodes: []policy.EvacuationNode{{Node: "ns1", Reachable: true, Published: 4, MaxTTL: 30, Closes: 5, LastNamed: 6}}}}),
 		with(Restore{"c1/17", true, true, true, 4711, []byte{0, 1, 2}, false}),
@@ -212,13 +212,13 @@ func sampleChanges(t testingT) []Change {
 		with(RecordResolutions{[]policy.Resolution{{Name: name("db.example.net"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.7"), netip.MustParseAddr("2001:db8::7")}, TTL: 60,
 			At: 1_750_000_000_000_000_000, Quick: 2, Failing: 1_750_000_000_000_000_001, Error: "2 of 3 vantages get no answer; ns1: NXDOMAIN"}}}),
 		with(RecordWeights{[]policy.ClientWeights{{Key: "layout/1f", Layout: "1f", Source: "population", Volume: 1, Classes: []policy.ClassWeight{{Orders: [][]uint8{{1, 0}}, Share: 1}}}}, []string{"service/www.example.com"}}),
-		with(PutEndpoint{Pool: "us", Endpoint: policy.Endpoint{Name: "c", Owner: ptr("terraform:us"), Address: netip.MustParseAddr("192.0.2.3")}, ReplaceRecords: true}),
+		with(PutEndpoint{Pool: "us", Endpoint: policy.Endpoint{Name: "c", Owner: new("terraform:us"), Address: netip.MustParseAddr("192.0.2.3")}, ReplaceRecords: true}),
 		with(DeleteEndpoint{Pool: "us", Name: "a"}),
 		with(ExpireEndpoint{Pool: "us", Name: "a", Down: 600e9}),
 		with(EndDrains{Drains: map[string]uint64{"c17": 20}}),
 		with(StepPrimaries{[]string{"db"}, "node/ns1/17"}),
 		with(FailSwitchover{"db", "node/ns1/17", "the webhook answers 503"}),
-		with(Batch{[]Part{{ptr(uint64(3)), "part", DeleteZone{name("example.org")}}, {nil, "", PutControl{Target: "region/us", Action: policy.Drain}}}}),
+		with(Batch{[]Part{{new(uint64(3)), "part", DeleteZone{name("example.org")}}, {nil, "", PutControl{Target: "region/us", Action: policy.Drain}}}}),
 	}
 }
 
@@ -325,7 +325,7 @@ func fullState(t testingT) *policy.State {
 		}
 	}
 
-	cl.accept(PutMember{Member: policy.Member{ID: "m3", Node: "ns3"}})
+	cl.accept(PutMember{ID: "m3", Node: "ns3"})
 	cl.accept(DeleteMember{"m3"})
 	cl.accept(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: units.Duration(2 * time.Hour)})
 	cl.accept(StageChunk{"s-1", 0, []byte("abc")})

@@ -29,7 +29,7 @@ func PreviewFailover(s *policy.State, r policy.Drill) (FailoverPreview, error) {
 	r.ID = fmt.Sprintf("d%d", s.Index+1)
 	r.CreatedAt, r.ExpiresAt = s.Clock, s.Clock+int64(policy.MaxDrillDuration)
 
-	p := previewer{id: r.ID, FailoverPreview: FailoverPreview{Effects: make([]string, len(r.Steps)), After: stamp(s, s.Index+1, s.Clock)}}
+	p := previewer{id: r.ID, Effects: make([]string, len(r.Steps)), After: stamp(s, s.Index+1, s.Clock)}
 	p.After.Drills.Set(r.ID, r)
 	for !p.run().Ended() {
 		before := p.After

@@ -83,7 +83,7 @@ func TestRunsJudgeServersAsTheAnswersDo(t *testing.T) {
 
 		dc.markUp("us", "eu", "ap")
 		for _, e := range []string{"us/a", "us/b", "eu/a", "eu/b"} {
-			dc.applyNow(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: e + "@second", Status: policy.Down}}}})
+			dc.applyNow(RecordVerdicts{[]policy.VerdictChange{{Check: e + "@second", Status: policy.Down}}})
 		}
 
 		dc.putPlan(planOf(policy.DrillStep{Name: "ready", WaitFor: "up:pool/eu"}, stepSlowly))
@@ -271,9 +271,9 @@ func TestAdviceFollowsTheOutage(t *testing.T) {
 	dc, wantAdvice := newOutage()
 	wantAdvice("leave", "may only be cut off")
 
-	erring := policy.VerdictChange{Verdict: policy.Verdict{Check: "db/a@db", Status: policy.Down, Reach: policy.Erring, Standing: new(policy.ReplicationStatus)}}
+	erring := policy.VerdictChange{Check: "db/a@db", Status: policy.Down, Reach: policy.Erring, Standing: new(policy.ReplicationStatus)}
 	local := policy.Verdict{Check: "us/a@web", Status: policy.Down, Ballots: []policy.Ballot{{Vantage: "local", Status: policy.Down}}}
-	dc.applyNow(PutMember{Member: policy.Member{ID: "local", Node: "local", Region: "us", Feature: feature.Latest}})
+	dc.applyNow(PutMember{ID: "local", Node: "local", Region: "us", Feature: feature.Latest})
 	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{erring, {Verdict: local}}})
 	mustEqual(t, "the caveat for a site that is known to be down", strings.Contains(wantAdvice("leave"), "cut off"), false)
 
@@ -281,7 +281,7 @@ func TestAdviceFollowsTheOutage(t *testing.T) {
 	wantAdvice("", "writers have moved already: pool db to b")
 
 	dc.now += int64(24 * time.Hour)
-	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Down, Since: dc.now}}}})
+	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{{Check: "us/a@web", Status: policy.Down, Since: dc.now}}})
 	wantAdvice("leave", "writers have moved already") // but not in this outage
 
 	dc, wantAdvice = newOutage()

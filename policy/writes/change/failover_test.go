@@ -295,7 +295,7 @@ func TestFailoverDrainsOnlyDeadPrimary(t *testing.T) {
 	dc.putPlan(planOf(stepOut))
 	dc.reject(apierr.Unsafe, "onDrain: refuse", StartFailover{"leave"})
 
-	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: "db/a@db", Status: policy.Down, Standing: new(policy.ReplicationStatus)}}}})
+	dc.applyNow(RecordVerdicts{[]policy.VerdictChange{{Check: "db/a@db", Status: policy.Down, Standing: new(policy.ReplicationStatus)}}})
 	dc.putPlan(planOf(stepSlowly))
 	id := dc.failOver()
 

@@ -84,7 +84,7 @@ func TestPutLatencyRefused(t *testing.T) {
 func TestPutLoad(t *testing.T) {
 	cl := steeringCluster(t)
 	revision, config := cl.s.Revision, cl.s.ConfigRevision
-	cl.acceptChange(Change{Clock: 5e9, Body: PutLoad{[]TargetLoad{load("pool/us", 850), load("endpoint/us/a", 0), load("region/eu", 1e15), {"service/WWW.example.com.", ptr(0.1), feed.MaxLoadAge}}}})
+	cl.acceptChange(Change{Clock: 5e9, Body: PutLoad{[]TargetLoad{load("pool/us", 850), load("endpoint/us/a", 0), load("region/eu", 1e15), {"service/WWW.example.com.", new(0.1), feed.MaxLoadAge}}}})
 	mustList(t, "the targets", keys(cl.s.Loads), "endpoint/us/a", "pool/us", "region/eu", "service/www.example.com")
 	l, _ := cl.s.Loads.Get("pool/us")
 	mustEqual(t, "the load", l, feed.Load{Target: "pool/us", Value: 850, At: 5e9, MaxAge: feed.DefaultLoadAge})
@@ -95,7 +95,7 @@ func TestPutLoad(t *testing.T) {
 	// A rejection keeps the old values, also of the valid targets.
 	o := cl.reject(apierr.Invalid, "a load must be between 0 and 1e+15, not 2e+15", PutLoad{[]TargetLoad{
 		load("pool/us", 900), load("pool/mars", -1), load("endpoint/us/z", 1), load("provider/aws", 1), load("service/static.example.com", 1),
-		{"pool/eu", nil, 1}, {"pool/eu", ptr(2e15), feed.MaxLoadAge + 1}, load("pool/us", 1), load("monitor/web", 1), load("zone/example.com", 1),
+		{"pool/eu", nil, 1}, {"pool/eu", new(2e15), feed.MaxLoadAge + 1}, load("pool/us", 1), load("monitor/web", 1), load("zone/example.com", 1),
 	}})
 	checkPointers(t, o, "/loads/1/target", "/loads/1/value", "/loads/2/target", "/loads/3/target", "/loads/4/target",
 		"/loads/5/value", "/loads/5/maxAge", "/loads/6/value", "/loads/6/maxAge", "/loads/7/target", "/loads/8/target", "/loads/9/target")
@@ -149,7 +149,7 @@ func TestExpireMeasured(t *testing.T) {
 	day := int64(24 * 3600)
 	at(100, latency(Measurement{"asn/1", "us", 1, 0}, Measurement{"asn/2", "us", 1, 0}))
 	at(100, PutLatency{[]Measurement{{"asn/1", "eu", 1, 0}}, units.Duration(time.Second)})
-	at(100, PutLoad{[]TargetLoad{load("pool/us", 1), {"pool/eu", ptr(1.0), units.Duration(2 * time.Second)}}})
+	at(100, PutLoad{[]TargetLoad{load("pool/us", 1), {"pool/eu", new(1.0), units.Duration(2 * time.Second)}}})
 	mustEqual(t, "what is outdated at once", MeasurementsExpired(cl.s, 100e9), false)
 	at(100, ExpireMeasured{})
 	mustEqual(t, "the loads", cl.s.Loads.Len(), 2)

@@ -9,7 +9,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/model/feed"
-	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 var drainOfFirst = PutControl{Target: "endpoint/us/i-1", Action: policy.Drain}
@@ -145,7 +144,7 @@ func TestFleetLeavesThroughItsOwnDrain(t *testing.T) {
 
 func TestFleetNeedsTheSecretsOfItsPool(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Sidecars)
-	cl.accept(PutSecret{Secret: secrets.Secret{Name: "key", Sealed: []byte{1}}})
+	cl.accept(PutSecret{Name: "key", Sealed: []byte{1}})
 	cl.accept(mergeYAML(t, "monitors: [{name: web, https: {port: 443, secretHeaders: {X-Key: {secret: key}}}}]"))
 
 	cl.rejectChange(apierr.Forbidden, "needs the scope secret/key", bySidecar(registration(1, "")))
@@ -158,7 +157,7 @@ func TestFleetNeedsTheSecretsOfItsPool(t *testing.T) {
 
 func TestScopesOfSidecars(t *testing.T) {
 	token := func(role string, scopes ...string) PutToken {
-		return PutToken{Token: policy.Token{ID: "id", Name: "web", Hash: make([]byte, 32), Role: role, Scopes: scopes}}
+		return PutToken{ID: "id", Name: "web", Hash: make([]byte, 32), Role: role, Scopes: scopes}
 	}
 
 	older := startCluster(t).withLevel(feature.Sidecars - 1)

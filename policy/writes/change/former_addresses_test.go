@@ -14,7 +14,7 @@ func nodeAt(id, label, host string, listen ...string) PutMember {
 	if listen == nil {
 		listen = []string{host + ":53"}
 	}
-	return PutMember{Member: policy.Member{ID: id, Node: label, Cluster: host + ":7300", DNS: listen, DNSAddress: host + ":53", Feature: feature.Latest}}
+	return PutMember{ID: id, Node: label, Cluster: host + ":7300", DNS: listen, DNSAddress: host + ":53", Feature: feature.Latest}
 }
 
 func formerAddresses(s *policy.State) (list []string) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"testing"
@@ -17,9 +18,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
-
-// ptr returns a pointer to a copy of v.
-func ptr[T any](v T) *T { return &v }
 
 // testingT is the part of testing.T, testing.F and rapid.T that the helpers use.
 type testingT interface {
@@ -197,7 +195,7 @@ func pool(p, region string, endpoints ...policy.Endpoint) policy.Pool {
 	return policy.Pool{Name: p, Region: region, Monitor: "web", Endpoints: endpoints}
 }
 
-func branch(pool string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: pool}} }
+func branch(pool string) policy.Branch { return policy.Branch{Pool: pool} }
 
 // config returns a configuration that steers www.example.com over the pools, each in a region of the same name.
 func config(pools ...string) policy.Config {
@@ -244,10 +242,7 @@ func (cl *testCluster) withLevel(feature int) *testCluster {
 
 // objectIDs returns the numeric IDs of the state's objects.
 func objectIDs(s *policy.State) map[string]uint32 {
-	m := map[string]uint32{}
-	for k, v := range s.IDs.All {
-		m[k] = v
-	}
+	m := maps.Collect(s.IDs.All)
 	return m
 }
 

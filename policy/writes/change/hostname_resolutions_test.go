@@ -100,7 +100,7 @@ func TestRecordResolutions(t *testing.T) {
 		t.Errorf("the draft brings %v", names)
 	}
 
-	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Feature: feature.Roles}})
+	cl.accept(PutMember{ID: "m2", Node: "ns2", Feature: feature.Roles})
 	cl.accept(StartCanary{ID: id, Nodes: []string{"ns1"}, For: units.Duration(2 * time.Hour)})
 	now := cl.s.Clock + int64(time.Hour)
 	of := func(name_ string, ago time.Duration) policy.Resolution {

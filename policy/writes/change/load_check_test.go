@@ -37,7 +37,7 @@ pools:
 
 // reportLoad reports the load of us. The other regions are idle.
 func (cl *testCluster) reportLoad(us float64) {
-	cl.accept(PutLoad{[]TargetLoad{{"region/us", &us, units.Duration(time.Hour)}, {"region/eu", ptr(0.0), units.Duration(time.Hour)}, {"region/ap", ptr(0.0), units.Duration(time.Hour)}}})
+	cl.accept(PutLoad{[]TargetLoad{{"region/us", &us, units.Duration(time.Hour)}, {"region/eu", new(0.0), units.Duration(time.Hour)}, {"region/ap", new(0.0), units.Duration(time.Hour)}}})
 }
 
 // proposal returns a change as its proposer would put it in the log now.

@@ -6,7 +6,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/model/secrets"
 )
 
 // twoTeams has the objects of the team shop, and those of the team pay, whose pools use some of shop's monitors.
@@ -38,7 +37,7 @@ func asShop(b Body) Change {
 
 func startTwoTeams(t *testing.T) *testCluster {
 	cl := startCluster(t).withLevel(feature.MonitorScopes)
-	cl.accept(PutSecret{Secret: secrets.Secret{Name: "pay", Sealed: []byte{1}}})
+	cl.accept(PutSecret{Name: "pay", Sealed: []byte{1}})
 	cl.accept(configOf(t, twoTeams))
 	return cl
 }
@@ -173,7 +172,7 @@ func TestMonitorScopeHeedsDrafts(t *testing.T) {
 }
 
 func TestMonitorScopeNeedsItsLevel(t *testing.T) {
-	token := PutToken{Token: policy.Token{ID: "shop", Name: "shop", Hash: make([]byte, 32), Role: policy.RoleEditor, Scopes: policy.Scopes{"monitor/shop*"}}}
+	token := PutToken{ID: "shop", Name: "shop", Hash: make([]byte, 32), Role: policy.RoleEditor, Scopes: policy.Scopes{"monitor/shop*"}}
 	cl := startCluster(t).withLevel(feature.MonitorScopes - 1)
 	cl.reject(apierr.Invalid, "pool/NAME or secret/NAME", token)
 	if err := CheckProposal(cl.s, token); apierr.KindOf(err) != apierr.Conflict {

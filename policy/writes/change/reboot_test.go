@@ -27,7 +27,7 @@ func TestRebootNeedsItsLevel(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Reboots - 1)
 	cl.rejectChange(apierr.Conflict, "feature level 18", rebootOf("a"))
 
-	token := PutToken{Token: policy.Token{Name: "web", Role: policy.RoleSidecar, Scopes: policy.Scopes{"pool/us", "reboot/us"}}}
+	token := PutToken{Name: "web", Role: policy.RoleSidecar, Scopes: policy.Scopes{"pool/us", "reboot/us"}}
 	if CheckProposal(cl.s, token) == nil || policy.CheckScopesAt(cl.s.Feature, token.Role, token.Scopes) == nil {
 		t.Error("a token can have the scope below its level")
 	}

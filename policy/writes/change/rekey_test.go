@@ -13,11 +13,11 @@ import (
 )
 
 func adminToken(id, name string) PutToken {
-	return PutToken{Token: policy.Token{ID: id, Name: name, Hash: make([]byte, sha256.Size), Role: policy.RoleAdmin}, JoinKey: []byte(id)}
+	return PutToken{ID: id, Name: name, Hash: make([]byte, sha256.Size), Role: policy.RoleAdmin, JoinKey: []byte(id)}
 }
 
 func joining(id string, proof JoinProof) PutMember {
-	return PutMember{Member: policy.Member{ID: id, Node: id, Feature: feature.Latest}, Proof: &proof}
+	return PutMember{ID: id, Node: id, Feature: feature.Latest, Proof: &proof}
 }
 
 // keyedCluster returns a cluster whose nodes m1 and m2 have the keys 1 and 2.
@@ -46,7 +46,7 @@ func TestOnlyAKeyOrATokenReplacesAKey(t *testing.T) {
 	cl.reject(apierr.Invalid, "no longer admits", joining("m2", JoinProof{Public: []byte{9}, Token: "revoked"}))
 
 	cl.accept(PutMemberKey{ID: "m2", Proven: []byte{2}, Public: []byte{3}})
-	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "renamed"}})
+	cl.accept(PutMember{ID: "m2", Node: "renamed"})
 	if got := roundTrip(t, cl.s).Cluster.MemberKeys["m2"].Public; !bytes.Equal(got, []byte{3}) {
 		t.Errorf("key = %v, want 3", got)
 	}

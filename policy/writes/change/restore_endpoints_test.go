@@ -15,7 +15,7 @@ import (
 // 192.0.2.1, and "*b=2" for a registered one. A comma and further fields may follow the address.
 func fleetOf(t *testing.T, endpoints string) PutConfig {
 	var list []string
-	for _, word := range strings.Fields(endpoints) {
+	for word := range strings.FieldsSeq(endpoints) {
 		name, rest, _ := strings.Cut(word, "=")
 		rest = strings.NewReplacer(",", ", ", ":", ": ").Replace(rest)
 		name, registered := strings.CutPrefix(name, "*")

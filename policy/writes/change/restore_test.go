@@ -59,7 +59,7 @@ func TestRestoreIntoARunningCluster(t *testing.T) {
 	cl.accept(PutZone{zone(t, "example.org", "www.example.org A")})
 	cl.accept(PutZone{zone(t, "example.com", "other.example.com A")})
 	cl.accept(DeleteObject{Object: "service/www.example.com"})
-	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
+	cl.accept(PutMember{ID: "m2", Node: "ns2", Feature: feature.Latest})
 	cl.accept(PutUser{policy.User{Name: "later", Password: []byte{1}, Role: policy.RoleEditor}})
 	cl.s = cl.s.Clone()
 	cl.s.Tokens.Delete("cleo")
@@ -267,7 +267,7 @@ func TestRestoreUnderReviewRule(t *testing.T) {
 func TestRestoreRefuses(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Latest)
 	r := restoreOf(t, cl.s, Backup{})
-	cl.rejectChange(apierr.Stale, "at revision", Change{IfMatch: ptr(uint64(1)), Body: r})
+	cl.rejectChange(apierr.Stale, "at revision", Change{IfMatch: new(uint64(1)), Body: r})
 	for i := range 20 {
 		cl.accept(PutZone{zone(t, "z"+strings.Repeat("x", i)+".example")})
 	}

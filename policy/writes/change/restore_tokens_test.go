@@ -11,7 +11,7 @@ import (
 
 // joiningToken returns the change that creates a token with a join verifier.
 func joiningToken(id, name, role string) PutToken {
-	return PutToken{Token: policy.Token{ID: id, Name: name, Role: role, Hash: bytes.Repeat([]byte(id[:1]), 32)}, JoinKey: []byte(id)}
+	return PutToken{ID: id, Name: name, Role: role, Hash: bytes.Repeat([]byte(id[:1]), 32), JoinKey: []byte(id)}
 }
 
 // backupWithTokens returns the restore of a backup with a user, and the tokens "old" (named bootstrap) and "join".

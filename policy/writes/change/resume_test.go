@@ -23,7 +23,7 @@ func manualResumeCluster(t *testing.T) *testCluster {
 
 func (cl *testCluster) recordVerdict(check string, status policy.Status) {
 	cl.t.Helper()
-	cl.accept(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: check, Status: status, Ramp: 100}}}})
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{{Check: check, Status: status, Ramp: 100}}})
 }
 
 func (cl *testCluster) resumed(check string) bool {
@@ -47,7 +47,7 @@ func TestResume(t *testing.T) {
 		change   Change
 	}{
 		{apierr.Invalid, "a resume needs a reason", Change{Reason: " ", Body: resume}},
-		{apierr.Stale, "the state is now at revision", Change{Reason: "x", IfMatch: ptr(uint64(1)), Body: resume}},
+		{apierr.Stale, "the state is now at revision", Change{Reason: "x", IfMatch: new(uint64(1)), Body: resume}},
 		{apierr.Invalid, `"" is not an endpoint`, Change{Reason: "x", Body: ResumeEndpoint{}}},
 		{apierr.Invalid, `"pool/us" is not an endpoint`, Change{Reason: "x", Body: ResumeEndpoint{"pool/us"}}},
 		{apierr.NotFound, "there is no endpoint/us/z; there are endpoint/us/a, endpoint/us/b", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/us/z"}}},

@@ -61,7 +61,7 @@ func drawWorld(t *rapid.T) policy.Config {
 	for i, w := range worldPools {
 		p := policy.Pool{Name: w.name, Region: w.region, Monitor: "web"}
 		for j := range rapid.IntRange(1, 3).Draw(t, "endpoints") {
-			p.Endpoints = append(p.Endpoints, policy.Endpoint{Name: string(rune('a' + j)), Address: worldAddress(i, j), Weight: ptr(rapid.IntRange(1, 3).Draw(t, "weight"))})
+			p.Endpoints = append(p.Endpoints, policy.Endpoint{Name: string(rune('a' + j)), Address: worldAddress(i, j), Weight: new(rapid.IntRange(1, 3).Draw(t, "weight"))})
 		}
 
 		if declared {
@@ -400,7 +400,7 @@ func drawSafetyChange(t *rapid.T, s *policy.State) Body {
 	b := RecordVerdicts{}
 	for _, check := range s.Checks() {
 		if rapid.IntRange(0, 2).Draw(t, "flips") == 0 {
-			b.Edges = append(b.Edges, policy.VerdictChange{Verdict: policy.Verdict{Check: check.ID, Status: rapid.SampledFrom([]policy.Status{policy.Up, policy.Down}).Draw(t, "to"), Since: s.Clock, Revision: check.Revision}})
+			b.Edges = append(b.Edges, policy.VerdictChange{Check: check.ID, Status: rapid.SampledFrom([]policy.Status{policy.Up, policy.Down}).Draw(t, "to"), Since: s.Clock, Revision: check.Revision})
 		}
 	}
 	return b

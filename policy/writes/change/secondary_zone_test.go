@@ -23,7 +23,7 @@ func (cl *testCluster) fetchedZone(zone string) policy.SecondaryZoneState {
 
 // lastStep returns the final step of a successful refresh.
 func (m *testCluster) lastStep(zone string) Fetch {
-	return Fetch{Zone: name(zone), Asked: m.fetchedZone(zone).Asked, Done: true, Version: &policy.CompletedTransfer{SOATimers: dnszone.SOATimers{Expire: 60}}}
+	return Fetch{Zone: name(zone), Asked: m.fetchedZone(zone).Asked, Done: true, Version: &policy.CompletedTransfer{Expire: 60}}
 }
 
 // transferIn transfers a zone one name at a time, with a restart after each.

@@ -190,7 +190,7 @@ func TestOIDCSecretServesOnlyOIDC(t *testing.T) {
 func TestUpgradeGrantsTheSecretsInUse(t *testing.T) {
 	cl := withSecrets(t, feature.Guards)
 	token := func(id, role string, scopes ...string) PutToken {
-		return PutToken{Token: policy.Token{ID: id, Name: id, Hash: make([]byte, 32), Role: role, Scopes: scopes}}
+		return PutToken{ID: id, Name: id, Hash: make([]byte, 32), Role: role, Scopes: scopes}
 	}
 	full := []string{"pool/web-a"}
 	for i := 1; i < policy.MaxScopes; i++ {

@@ -61,7 +61,7 @@ func TestStagedWrite(t *testing.T) {
 func TestStagedWriteUsesCommitEnvelope(t *testing.T) {
 	cl := startCluster(t)
 	z := zone(t, "example.com", "other.example.com A")
-	o := cl.rejectChange(apierr.Stale, "zone example.com is now at revision", Change{IfMatch: ptr(uint64(99)), Body: stage(cl, "s", PutZone{z}, 64)})
+	o := cl.rejectChange(apierr.Stale, "zone example.com is now at revision", Change{IfMatch: new(uint64(99)), Body: stage(cl, "s", PutZone{z}, 64)})
 	mustEqual(t, "what is staged after a refusal", cl.s.Staged.Len(), 0)
 	if o.Revision != 0 {
 		t.Fatal("a refusal made a revision")

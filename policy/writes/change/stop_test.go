@@ -20,7 +20,7 @@ func TestStopsAndWitnessesNeedTheirLevel(t *testing.T) {
 		cl.reject(apierr.Conflict, "needs feature level 17", b)
 	}
 
-	if CheckProposal(cl.s, PutMember{Member: policy.Member{ID: "w", Node: "w", Witness: true}}) == nil {
+	if CheckProposal(cl.s, PutMember{ID: "w", Node: "w", Witness: true}) == nil {
 		t.Error("a witness may be proposed at level 16, want an error")
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 // addAndRevoke creates a token and revokes it at once.
 func (cl *testCluster) addAndRevoke(id, name string) {
-	cl.accept(PutToken{Token: policy.Token{ID: id, Name: name, Hash: make([]byte, 32), Role: policy.RoleViewer}})
+	cl.accept(PutToken{ID: id, Name: name, Hash: make([]byte, 32), Role: policy.RoleViewer})
 	cl.accept(DeleteToken{ID: id})
 }
 

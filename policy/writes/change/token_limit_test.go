@@ -11,7 +11,7 @@ import (
 
 func TestExpiredTokensMakeRoom(t *testing.T) {
 	put := func(id string) PutToken {
-		return PutToken{Token: policy.Token{ID: id, Name: id, Hash: make([]byte, 32), Role: policy.RoleViewer}}
+		return PutToken{ID: id, Name: id, Hash: make([]byte, 32), Role: policy.RoleViewer}
 	}
 
 	cl := startCluster(t).withLevel(feature.Islands)

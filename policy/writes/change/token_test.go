@@ -33,7 +33,7 @@ func TestTokens(t *testing.T) {
 	cl.reject(apierr.Invalid, "is not a role", PutToken{Token: token("c1", "other", "king")})
 	cl.reject(apierr.Invalid, "have a join key", PutToken{Token: token("c1", "other", policy.RoleViewer), JoinKey: []byte("key")})
 	cl.reject(apierr.Invalid, "have a join key", PutToken{Token: token("c1", "other", policy.RoleAdmin)})
-	cl.reject(apierr.Invalid, "hash of 32 bytes", PutToken{Token: policy.Token{ID: "c1", Name: "other", Role: policy.RoleViewer, Hash: []byte{1}}})
+	cl.reject(apierr.Invalid, "hash of 32 bytes", PutToken{ID: "c1", Name: "other", Role: policy.RoleViewer, Hash: []byte{1}})
 	cl.reject(apierr.Invalid, "a token's lifetime must be between 1m0s and 87600h0m0s, not 1s", PutToken{Token: token("c1", "other", policy.RoleViewer), ExpiresIn: units.Duration(time.Second)})
 	cl.reject(apierr.Unsafe, "this is the last admin token that never expires; create", DeleteToken{first})
 	cl.reject(apierr.NotFound, `no token "x"`, DeleteToken{"x"})

@@ -22,7 +22,7 @@ func TestIncrementalValidationOfOneService(t *testing.T) {
 		"a pool":             func(s *policy.Service) { s.Steer = policy.Steering{Pool: "us"} },
 		"a pool that is not": func(s *policy.Service) { s.Steer = policy.Steering{Pool: "gone"} },
 		"a template that is not": func(s *policy.Service) {
-			s.Steer = policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Template: "gone"}}}}
+			s.Steer = policy.Steering{Failover: []policy.Branch{{Template: "gone"}}}
 		},
 		"another name":   func(s *policy.Service) { s.Names = append(s.Names, name("more.example.com")) },
 		"no zone's name": func(s *policy.Service) { s.Names = append(s.Names, name("www.example.org")) },

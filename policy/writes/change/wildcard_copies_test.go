@@ -48,7 +48,7 @@ func TestKeepRecordsWritesWildcardCopies(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Latest).withDisplacedWildcard(t)
 	cl.accept(addTXT("_dmarc.own.app.example.com"))
 	cl.accept(addTXT("own.app.example.com"))
-	cl.accept(PutConfig{Config: config("us", "eu", "ap"), Force: true, RecordOptions: RecordOptions{KeepRecords: true}})
+	cl.accept(PutConfig{Config: config("us", "eu", "ap"), Force: true, KeepRecords: true})
 	z := cl.s.ZoneFor(name("example.com"))
 	for owner, want := range map[string]bool{"*.app": true, "shop.app": true, "*.shop.app": true, "own.app": false, "*.own.app": false} {
 		o := z.Owner(name(owner + ".example.com"))

@@ -231,8 +231,8 @@ func TestEditRevisions(t *testing.T) {
 	cl := withRecords(t)
 	rev, all := cl.zone().Rev, cl.s.Revision
 	a := []Update{{Add, name("x.example.com"), dnszone.TypeA, 5, rdata(t, dnszone.TypeA, "192.0.2.9")}}
-	cl.rejectChange(apierr.Stale, "zone example.com is now at revision", Change{IfMatch: ptr(rev - 1), Body: EditZone{Zone: name("example.com"), Updates: a}})
-	o := cl.acceptChange(Change{IfMatch: ptr(rev), Body: EditZone{Zone: name("example.com"), Updates: a}})
+	cl.rejectChange(apierr.Stale, "zone example.com is now at revision", Change{IfMatch: new(rev - 1), Body: EditZone{Zone: name("example.com"), Updates: a}})
+	o := cl.acceptChange(Change{IfMatch: new(rev), Body: EditZone{Zone: name("example.com"), Updates: a}})
 	mustEqual(t, "the zone's revision", cl.zone().Rev, all+1)
 	mustEqual(t, "the outcome's", o.Revision, all+1)
 	o = cl.accept(EditZone{Zone: name("example.com"), Updates: a})

@@ -84,7 +84,7 @@ services: [{name: www.example.com, ttl: {max: 90, min: 5}, `+service+`}]`), "tes
 
 func verdictsOf(status policy.Status, checks ...string) (b RecordVerdicts) {
 	for _, check := range checks {
-		b.Edges = append(b.Edges, policy.VerdictChange{Verdict: policy.Verdict{Check: check + "@web", Status: status, Ramp: 1}})
+		b.Edges = append(b.Edges, policy.VerdictChange{Check: check + "@web", Status: status, Ramp: 1})
 	}
 	return b
 }

@@ -20,7 +20,7 @@ func at(s int) int64 { return time.Date(2026, 1, 6, 9, 0, s, 0, time.UTC).UnixNa
 // successfulRun returns a finished run whose title contains markup that must be escaped.
 func successfulRun() policy.Drill {
 	step := func(name, kind string, group, from, to int) policy.DrillStepRun {
-		return policy.DrillStepRun{DrillStep: policy.DrillStep{Name: name}, Kind: kind, Group: group, State: policy.StepDone, StartedAt: at(from), EndedAt: at(to)}
+		return policy.DrillStepRun{Name: name, Kind: kind, Group: group, State: policy.StepDone, StartedAt: at(from), EndedAt: at(to)}
 	}
 	r := policy.Drill{
 		ID: "d17", Plan: policy.DrillPlan{Name: "weekly", Title: `us | <script>alert("1")</script>`, Evacuate: []string{"region/us"}, RTO: units.Duration(30 * time.Second)},

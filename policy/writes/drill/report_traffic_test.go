@@ -69,7 +69,7 @@ func TestReportsJudgeAsTheirStep(t *testing.T) {
 		"a row beyond the cut": {append(slices.Clone(scanned), row(100, 5)), 0.5, nil, tail.Unsafe},
 		"a shared address":     {scanned, 0.5, []string{"endpoint/copy/a"}, tail.Unsafe},
 	} {
-		steps := []policy.DrillStepRun{{DrillStep: policy.DrillStep{UntilBelow: "1%", Floor: c.floor}}}
+		steps := []policy.DrillStepRun{{UntilBelow: "1%", Floor: c.floor}}
 		v := AddTail(policy.EvacuationReport{Steps: steps, ServedThrough: c.twins}, &tail.Curve{Rows: c.rows})
 		if got, _ := TrafficVerdict(&v); got.Result != c.want {
 			t.Errorf("%s: TrafficVerdict() = %s (%s), want %s", name, got.Result, got.Text, c.want)

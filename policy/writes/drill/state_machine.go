@@ -136,7 +136,7 @@ func Next(s *policy.State, r policy.Drill, now int64) (Transition, bool) {
 func newRunner(s *policy.State, r policy.Drill, now int64) *runner {
 	r.Steps = slices.Clone(r.Steps)
 	r.Timeline = slices.Clip(r.Timeline)
-	return &runner{now: now, Transition: Transition{Run: r, s: s}}
+	return &runner{now: now, Run: r, s: s}
 }
 
 // result increments the run's sequence number and returns the transition.

@@ -15,7 +15,7 @@ func TestWindowOfLeavesOutLaterAndRestoredSteps(t *testing.T) {
 	r := policy.Drill{}
 	for _, name := range []string{"restored", "out", "later"} {
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: policy.Pool{Name: name, Endpoints: []policy.Endpoint{{Name: "a"}}}})
-		r.Steps = append(r.Steps, policy.DrillStepRun{DrillStep: policy.DrillStep{Drain: []string{"pool/" + name}}})
+		r.Steps = append(r.Steps, policy.DrillStepRun{Drain: []string{"pool/" + name}})
 	}
 	r.Steps[0].Controls, r.Steps[0].Restored = []string{"c1"}, true
 	r.Steps[1].Controls = []string{"c2"}
@@ -31,7 +31,7 @@ func TestTimeoutOfWindowStep(t *testing.T) {
 	for level, want := range map[int]string{feature.WindowTimeouts - 1: policy.StepDone, feature.WindowTimeouts: policy.StepFailed} {
 		s := policy.NewState()
 		s.Feature = level
-		step := policy.DrillStepRun{DrillStep: policy.DrillStep{Name: "gone", Window: true, Timeout: timeout}, Kind: policy.StepWindow}
+		step := policy.DrillStepRun{Name: "gone", Window: true, Timeout: timeout, Kind: policy.StepWindow}
 
 		started, _ := Next(s, policy.Drill{Steps: []policy.DrillStepRun{step}, ExpiresAt: 2 * start}, start)
 		if asks := len(PendingSteps(&started.Run)) > 0; asks != (want == policy.StepFailed) {

@@ -41,7 +41,7 @@ func stateOf(layout string) *policy.State {
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: pool})
 
 		if !unused {
-			service.Steer.Failover = append(service.Steer.Failover, policy.Branch{Steering: policy.Steering{Pool: name}})
+			service.Steer.Failover = append(service.Steer.Failover, policy.Branch{Pool: name})
 		}
 	}
 

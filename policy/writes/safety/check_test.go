@@ -23,7 +23,7 @@ func baseState() *policy.State {
 	pool := func(name, region string, endpoints ...policy.Endpoint) policy.Branch {
 		s.Regions.Set(region, policy.Object[policy.Region]{Spec: policy.Region{Name: region, Provider: "p-" + region, AZs: []string{"a", "b"}}})
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: policy.Pool{Name: name, Region: region, Endpoints: endpoints}})
-		return policy.Branch{Steering: policy.Steering{Pool: name}}
+		return policy.Branch{Pool: name}
 	}
 
 	svc := policy.Service{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{Nearest: []policy.Branch{
@@ -154,7 +154,7 @@ func TestDrainOfManyServices(t *testing.T) {
 	s := baseState()
 	var want []string
 	for i := range 10_000 {
-		svc := policy.Service{Name: dnszone.MustName(fmt.Sprintf("s%05d.example.com", i)), Steer: policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: "us"}}, {Steering: policy.Steering{Pool: "eu"}}}}}
+		svc := policy.Service{Name: dnszone.MustName(fmt.Sprintf("s%05d.example.com", i)), Steer: policy.Steering{Failover: []policy.Branch{{Pool: "us"}, {Pool: "eu"}}}}
 		if i%2_500 == 0 {
 			svc.Steer = policy.Steering{Pool: "us"}
 			want = append(want, svc.ID())

@@ -45,7 +45,7 @@ func TestIndexFindsEveryAffectedService(t *testing.T) {
 		case 0:
 			putPool(pool())
 		case 1:
-			tree := policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: pool()}}, {Steering: policy.Steering{Pool: pool()}}}}
+			tree := policy.Steering{Failover: []policy.Branch{{Pool: pool()}, {Pool: pool()}}}
 			s.Services.Set(id, policy.Object[policy.Service]{Spec: policy.Service{Name: dnszone.MustName(id), Steer: tree}})
 		case 2:
 			x = newIndex(s)

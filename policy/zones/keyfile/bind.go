@@ -188,7 +188,7 @@ func (f privateFields) rsaKey() (_ *rsa.PrivateKey, err error) {
 			return nil, err
 		}
 	}
-	return &rsa.PrivateKey{PublicKey: rsa.PublicKey{N: n[0], E: int(n[1].Int64())}, D: n[2], Primes: n[3:]}, nil
+	return &rsa.PrivateKey{N: n[0], E: int(n[1].Int64()), D: n[2], Primes: n[3:]}, nil
 }
 
 // WriteBIND returns the base name and the contents of a key's .key and .private files. They mark the key as in use

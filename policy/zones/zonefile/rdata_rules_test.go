@@ -2,6 +2,7 @@ package zonefile
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -30,9 +31,7 @@ var substitutionCases = map[string]bool{
 
 func TestContentRulesAgreeWithBIND(t *testing.T) {
 	cases := map[string]bool{}
-	for record, valid := range contentCases {
-		cases[record] = valid
-	}
+	maps.Copy(cases, contentCases)
 	for text, valid := range substitutionCases {
 		cases[`NAPTR 1 1 "u" "E2U+sip" `+strconv.Quote(text)+` .`] = valid
 	}

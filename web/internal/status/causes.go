@@ -10,7 +10,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/views/wording"
-	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/async"
 )
 
@@ -188,11 +187,10 @@ func certificateProblems(from Sources) []problem {
 	servers := wording.ServersOf(from.State)
 	names := servers.Names(endpoints...)
 	first, name := list[0], names[0]
-	p := problem{rank: rankWarning, StatusProblem: api.StatusProblem{
+	p := problem{rank: rankWarning,
 		Kind: "certificate", Tone: toneDegraded, Target: first.Endpoint,
 		Summary: "The certificate of " + name + " expires in " + roughly(first.Expires.Sub(from.Now)),
-		Next:    "Renew it. To see the probes", Command: "meridian get health " + nameArgument(servers, first.Endpoint), Manual: manualCertificate,
-	}}
+		Next:    "Renew it. To see the probes", Command: "meridian get health " + nameArgument(servers, first.Endpoint), Manual: manualCertificate}
 
 	if first.Expires.Before(from.Now) {
 		p.rank = rankSpare

@@ -46,10 +46,9 @@ func keepNamesAdvice(s *policy.State) []problem {
 		}
 	}
 
-	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
+	return []problem{{rank: rankAdvice,
 		Kind: "set-up", Tone: toneUnknown, Summary: "No safety rule stops a mass deletion of names", Next: "Add one",
-		Command: "echo 'safetyRules: [{name: keep-names, maxRemoved: 20%}]' | meridian apply -f -", Manual: "/docs/change/safety#refuse-large-deletions",
-	}}}
+		Command: "echo 'safetyRules: [{name: keep-names, maxRemoved: 20%}]' | meridian apply -f -", Manual: "/docs/change/safety#refuse-large-deletions"}}
 }
 
 // addUndos advises to wait where a change to what has failed was just undone, and the probes have yet to show it.

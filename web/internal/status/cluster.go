@@ -103,17 +103,15 @@ func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
 // clusterProblems returns the lines about the cluster itself.
 func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 	if alarm.NodeRemoved.In(c.Coded) {
-		return []problem{{rank: rankBlind, StatusProblem: api.StatusProblem{
+		return []problem{{rank: rankBlind,
 			Kind: "cluster", Tone: toneUnknown, Summary: c.Node + " was removed from the cluster, and no longer serves DNS",
-			Next: "Ask another node. Shut this one down, and wipe its data directory", Manual: "/docs/operate/nodes#remove-a-node",
-		}}}
+			Next: "Ask another node. Shut this one down, and wipe its data directory", Manual: "/docs/operate/nodes#remove-a-node"}}
 	}
 
 	list := memberProblems(c, from)
 	for _, a := range c.Coded {
-		p := problem{rank: rankWarning, StatusProblem: api.StatusProblem{
-			Kind: "cluster", Tone: toneDegraded, Summary: a.Text, Next: "To see every alarm", Command: "meridian cluster check", Manual: manualOther,
-		}}
+		p := problem{rank: rankWarning,
+			Kind: "cluster", Tone: toneDegraded, Summary: a.Text, Next: "To see every alarm", Command: "meridian cluster check", Manual: manualOther}
 
 		switch {
 		case alarm.RekeyRunning.Is(a):
@@ -177,11 +175,10 @@ func backupAdvice(c policy.ClusterStatus, s *policy.State) []problem {
 		return nil
 	}
 
-	p := problem{rank: rankAdvice, StatusProblem: api.StatusProblem{
+	p := problem{rank: rankAdvice,
 		Kind: "set-up", Tone: toneUnknown, Summary: "No node takes scheduled backups",
 		Next: "Unless you run meridian backup regularly, run this on two nodes or more", Command: "sudo meridian schedule-backups",
-		Manual: "/docs/operate/backup#schedule-backups",
-	}}
+		Manual: "/docs/operate/backup#schedule-backups"}
 	if c.UnderChart {
 		p.Next = "Unless you run meridian backup regularly, set config.backup in the Helm values"
 		p.Command = ""
@@ -205,18 +202,16 @@ func voterAdvice(c policy.ClusterStatus) []problem {
 		risk.Next = "Spread the voters so that each region has fewer than half, with replicas and cluster.peers in the Helm values"
 	}
 
-	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
+	return []problem{{rank: rankAdvice,
 		Kind: "set-up", Tone: toneUnknown, Summary: risk.Summary, Cause: risk.Effect, Next: risk.Next,
-		Manual: "/docs/operate/nodes#add-a-witness",
-	}}}
+		Manual: "/docs/operate/nodes#add-a-witness"}}
 }
 
 // memberProblems returns the lines about a missing leader, and missing nodes and agents.
 func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 	add := func(r rank, tone api.EndpointState, summary, cause, next string) {
-		list = append(list, problem{rank: r, StatusProblem: api.StatusProblem{
-			Kind: "cluster", Tone: tone, Summary: summary, Cause: cause, Next: next, Command: "meridian cluster status", Manual: manualCutOff,
-		}})
+		list = append(list, problem{rank: r,
+			Kind: "cluster", Tone: tone, Summary: summary, Cause: cause, Next: next, Command: "meridian cluster status", Manual: manualCutOff})
 	}
 
 	frozen, alone := "it still answers DNS, but takes no changes", "it still answers DNS, and fails over by itself"

@@ -45,11 +45,11 @@ func TestJoinTokenAdvice(t *testing.T) {
 
 func TestLostEdgesAreOneWarning(t *testing.T) {
 	c := policy.ClusterStatus{Node: "ns1", Leader: "ns1", Members: []policy.MemberStatus{
-		{Member: policy.Member{Node: "ns1", Voter: true}, Reachable: true},
-		{Member: policy.Member{Node: "e1", Edge: true}, Reachable: true},
-		{Member: policy.Member{Node: "e2", Edge: true}, Silent: true},
-		{Member: policy.Member{Node: "e3", Edge: true}}, // it is heard, and so cannot be confirmed as stopped
-		{Member: policy.Member{Node: "e4", Edge: true}, Silent: true, Stopped: "confirmed"},
+		{Node: "ns1", Voter: true, Reachable: true},
+		{Node: "e1", Edge: true, Reachable: true},
+		{Node: "e2", Edge: true, Silent: true},
+		{Node: "e3", Edge: true}, // it is heard, and so cannot be confirmed as stopped
+		{Node: "e4", Edge: true, Silent: true, Stopped: "confirmed"},
 	}}
 	c.Raise(policy.Alarm{Code: "edges-lost", Severity: policy.SeverityWarning, Text: "3 edges are lost"})
 

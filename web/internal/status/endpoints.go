@@ -12,7 +12,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/answers/steer"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // A finding is a cause, with the methods that put it into words.
@@ -52,7 +51,7 @@ func (v *survey) isUneven(c *assess.Cause) bool {
 
 // describe puts a finding into words. addCauses adds what its probes say.
 func (v *survey) describe(f *finding) problem {
-	p := problem{rank: effectRanks[f.Effect], StatusProblem: api.StatusProblem{Kind: string(f.Code), Tone: toneDegraded, Destinations: f.destinations()}}
+	p := problem{rank: effectRanks[f.Effect], Kind: string(f.Code), Tone: toneDegraded, Destinations: f.destinations()}
 	var affected nameList
 	for e := assess.ServesErrors; e > assess.NoEffect; e-- {
 		var names nameList

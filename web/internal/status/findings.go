@@ -10,7 +10,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/views/wording"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // groupedElsewhere lists the kinds whose findings share lines, as outages do. See endpoints.go, requests.go and
@@ -75,10 +74,9 @@ func merge(findings []assess.Finding) assess.Finding {
 // newProblem returns the line of a finding as its kind declares it, without a summary.
 func (v *survey) newProblem(f assess.Finding) problem {
 	k := f.Code.Kind()
-	p := problem{StatusProblem: api.StatusProblem{
+	p := problem{
 		Kind: string(f.Code), Tone: toneDegraded, Target: f.Target, Since: clockTime(f.Since), Cause: cmp.Or(f.Cause, k.Cause),
-		Services: f.Services[:min(len(f.Services), maxNames)], ServiceCount: len(f.Services),
-	}}
+		Services: f.Services[:min(len(f.Services), maxNames)], ServiceCount: len(f.Services)}
 	p.addRemedy(v.servers, k, f.Target)
 	if f.Code == assess.ControlRefused {
 		if c := v.snap.State.Controls.Ref(strings.TrimPrefix(f.Target, "control/")); c != nil {

@@ -7,7 +7,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/views/wording"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 func TestFindingsShareALine(t *testing.T) {
@@ -19,11 +18,10 @@ func TestFindingsShareALine(t *testing.T) {
 		assess.Finding{Code: k.Code, Target: "endpoint/p/d", Cause: "two", Since: 5},
 	)
 
-	want := problem{rank: rankWarning, StatusProblem: api.StatusProblem{
+	want := problem{rank: rankWarning,
 		Kind: "address-down", Tone: toneDegraded, Summary: "Server p/a b and 2 others are down",
 		Since: clockTime(5), Services: []string{"x", "y"}, ServiceCount: 2,
-		Next: k.Next, Command: "meridian get health 'p/a b'", Manual: k.Manual,
-	}}
+		Next: k.Next, Command: "meridian get health 'p/a b'", Manual: k.Manual}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}

@@ -35,7 +35,7 @@ func stateWith(probes ...policy.Status) *policy.State {
 	spare := policy.Pool{Name: "spare", Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("192.0.2.99")}}}
 	s.Pools.Set("spare", policy.Object[policy.Pool]{Spec: spare})
 
-	steer := policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: "web"}}, {Steering: policy.Steering{Pool: "spare"}}}}
+	steer := policy.Steering{Failover: []policy.Branch{{Pool: "web"}, {Pool: "spare"}}}
 	s.Services.Set("www.example.com", policy.Object[policy.Service]{Spec: policy.Service{Name: dnszone.MustName("www.example.com"), Steer: steer}})
 	return s
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // monitorAdvice returns one line about all the monitors that leave out a recommended setting.
@@ -26,8 +25,7 @@ func monitorAdvice(s *policy.State) []problem {
 		next += ", or give it the value off to end this advice"
 	}
 
-	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
+	return []problem{{rank: rankAdvice,
 		Kind: "set-up", Tone: toneUnknown, Summary: strings.ToUpper(text[:1]) + text[1:], Next: next,
-		Manual: "/docs/traffic/monitors#recommended-settings",
-	}}}
+		Manual: "/docs/traffic/monitors#recommended-settings"}}
 }

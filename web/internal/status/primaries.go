@@ -11,7 +11,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/views/wording"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // awaitPromotion is the next step while a database's primary may be changing.
@@ -72,9 +71,8 @@ func (v *survey) isDead(pool, name string) bool {
 // newPrimaryProblem returns the parts that all lines about a pool's primary share. since is a reading of the state's
 // clock.
 func newPrimaryProblem(pool string, since int64) problem {
-	return problem{rank: rankSpare, StatusProblem: api.StatusProblem{
-		Kind: "primary", Tone: toneDegraded, Target: "pool/" + pool, Since: clockTime(since), Command: "meridian get primaries", Manual: assess.NoPrimary.Kind().Manual,
-	}}
+	return problem{rank: rankSpare,
+		Kind: "primary", Tone: toneDegraded, Target: "pool/" + pool, Since: clockTime(since), Command: "meridian get primaries", Manual: assess.NoPrimary.Kind().Manual}
 }
 
 // describeConflict describes competing primaries. writers holds the services that have no primary meanwhile.

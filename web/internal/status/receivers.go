@@ -2,7 +2,6 @@ package status
 
 import (
 	"github.com/meridian-gtm/meridian/policy/views/wording"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // receiverProblems returns a line for each receiver whose last delivery failed, or a note if there is no receiver.
@@ -13,18 +12,16 @@ func (from Sources) receiverProblems() (list []problem) {
 	case from.State.Services.Len() == 0:
 		return nil
 	default:
-		return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
+		return []problem{{rank: rankAdvice,
 			Kind: "set-up", Tone: toneUnknown, Summary: "Nobody is told of a failure", Cause: "no email, chat or pager is set up",
-			Next: "Add one, unless you alert on the metrics", Command: "meridian notify add --help", Manual: manualReceivers,
-		}}}
+			Next: "Add one, unless you alert on the metrics", Command: "meridian notify add --help", Manual: manualReceivers}}
 	}
 
 	notifications, err := from.Notifications()
 	if err != nil {
-		return []problem{{rank: rankWarning, StatusProblem: api.StatusProblem{
+		return []problem{{rank: rankWarning,
 			Kind: "notification", Tone: toneUnknown, Summary: "It is not known whether notifications are delivered", Cause: "the leader did not answer",
-			Next: "To ask it again", Command: "meridian notify deliveries", Manual: manualDelivery,
-		}}}
+			Next: "To ask it again", Command: "meridian notify deliveries", Manual: manualDelivery}}
 	}
 
 	for _, r := range notifications.Receivers {
@@ -32,10 +29,9 @@ func (from Sources) receiverProblems() (list []problem) {
 			continue
 		}
 
-		list = append(list, problem{rank: rankWarning, StatusProblem: api.StatusProblem{
+		list = append(list, problem{rank: rankWarning,
 			Kind: "notification", Tone: toneDegraded, Summary: "Notifications to " + r.Name + " are failing", Cause: r.Failing,
-			Next: "Repair the cause, and then send a test", Command: "meridian notify test " + wording.ShellQuote(r.Name), Manual: manualDelivery,
-		}})
+			Next: "Repair the cause, and then send a test", Command: "meridian notify test " + wording.ShellQuote(r.Name), Manual: manualDelivery})
 	}
 	return list
 }

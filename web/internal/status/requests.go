@@ -10,7 +10,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/views/wording"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // requestProblems returns a line for each server that fails most of its requests, or one for its pool if all do.
@@ -91,12 +90,11 @@ func (v *survey) connectionProblems(windowClosed func([]string) (time.Time, bool
 		return nil
 	}
 
-	p := problem{rank: rankSpare, StatusProblem: api.StatusProblem{
+	p := problem{rank: rankSpare,
 		Kind: "open-connections", Tone: toneDegraded, Manual: manualPrepare,
 		Summary: fmt.Sprintf("Clients still send %.9g requests/s to %s after the TTL window", math.Ceil(10*rate)/10, joinNames(v.servers.Names(endpoints...))),
 		Cause:   "DNS does not move open connections",
-		Next:    "Have the servers close their connections, or stop them",
-	}}
+		Next:    "Have the servers close their connections, or stop them"}
 	if i := slices.IndexFunc(endpoints, func(id string) bool { return v.logs.Endpoints[id].FailingSince != 0 }); i >= 0 {
 		p.Cause += ", and at " + v.servers.Of(endpoints[i]).Name + " " + v.logs.Endpoints[endpoints[i]].Describe()
 	}

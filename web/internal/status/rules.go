@@ -10,7 +10,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/views/wording"
 	"github.com/meridian-gtm/meridian/policy/writes/safety"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // ruleStates holds the words and the next step for the states of a safety rule that are a problem.
@@ -80,10 +79,9 @@ func ruleProblems(snap *snapshot.Snapshot, now time.Time) (list []problem) {
 			continue
 		}
 
-		list = append(list, problem{rank: rankWarning, StatusProblem: api.StatusProblem{
+		list = append(list, problem{rank: rankWarning,
 			Kind: "rule", Tone: toneDegraded, Summary: "Safety rule " + rule.Rule + " " + state.text, Cause: wording.WithTokenNames(snap.State, rule.Says[0]),
-			Next: state.next + ". To see every finding", Command: "meridian safety", Manual: manualSafety,
-		}})
+			Next: state.next + ". To see every finding", Command: "meridian safety", Manual: manualSafety})
 	}
 	return list
 }

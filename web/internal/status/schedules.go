@@ -3,7 +3,6 @@ package status
 import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/writes/drill"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // scheduleProblems returns a line about the scheduled drills that a restore has paused.
@@ -13,12 +12,11 @@ func scheduleProblems(s *policy.State) []problem {
 		return nil
 	}
 
-	return []problem{{rank: rankWarning, StatusProblem: api.StatusProblem{
+	return []problem{{rank: rankWarning,
 		Kind: "set-up", Tone: toneUnknown,
 		Summary: "Scheduled drills are paused: " + joinNames(plans),
 		Cause:   "another cluster's backup was restored here",
 		Next:    "If this cluster replaces that one, resume them as an admin",
 		Command: "meridian drill resume",
-		Manual:  "/docs/operate/backup#test-a-backup",
-	}}}
+		Manual:  "/docs/operate/backup#test-a-backup"}}
 }

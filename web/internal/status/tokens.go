@@ -6,7 +6,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 const manualTokens = "/docs/operate/access#tokens"
@@ -35,11 +34,10 @@ func tokenAdvice(from Sources) []problem {
 	}
 
 	at := time.Unix(0, tokens[0].ExpiresAt).UTC().Format("2006-01-02 15:04Z")
-	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
+	return []problem{{rank: rankAdvice,
 		Kind: "set-up", Tone: toneUnknown,
 		Summary: fmt.Sprintf("%s %s %s", subject, verb(n, "is in use and expires at", "are in use and expire soon, the first at"), at),
-		Next:    "As an admin, create a replacement, and then revoke the old one", Command: "meridian token list", Manual: manualTokens,
-	}}}
+		Next:    "As an admin, create a replacement, and then revoke the old one", Command: "meridian token list", Manual: manualTokens}}
 }
 
 // joinTokenAdvice advises revoking the node tokens that never expire, unless the deployment needs one.
@@ -64,10 +62,9 @@ func joinTokenAdvice(c policy.ClusterStatus, from Sources) []problem {
 		command = "meridian token revoke " + tokens[0].ID
 	}
 
-	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
+	return []problem{{rank: rankAdvice,
 		Kind: "set-up", Tone: toneUnknown,
 		Summary: subject + verb(n, " has the role node and never expires", " have the role node and never expire"),
 		Next:    "A node that joins gets the cluster's keys, and needs no token afterwards, so revoke " + verb(n, "the token", "each token"),
-		Command: command, Manual: manualTokens,
-	}}}
+		Command: command, Manual: manualTokens}}
 }

@@ -223,11 +223,10 @@ func (v *survey) describeControl(f *finding, p *problem) {
 func controlProblems(s *policy.State) (list []problem) {
 	for _, c := range s.Controls.Refs {
 		if c.Problem != "" && c.Phase != policy.Refused && !c.AwaitsDestination { // those are findings
-			list = append(list, problem{rank: rankWarning, StatusProblem: api.StatusProblem{
+			list = append(list, problem{rank: rankWarning,
 				Kind: string(assess.Controlled), Tone: toneDegraded, Control: c.ID, Target: c.Target,
 				Summary: fmt.Sprintf("The %s is %s", wording.ControlName(s, c), cmp.Or(c.Phase, "held")), Cause: wording.WithTokenNames(s, c.Problem),
-				Next: "Remove the cause, or end it", Command: liftCommand(c), Manual: manualDrain,
-			}})
+				Next: "Remove the cause, or end it", Command: liftCommand(c), Manual: manualDrain})
 		}
 	}
 	return list
@@ -248,12 +247,11 @@ func oldDrainProblems(from Sources) (list []problem) {
 			}
 
 			server := wording.ServersOf(s).Of(policy.EndpointID(pool.Name, e.Name)).Name
-			list = append(list, problem{rank: rankWarning, StatusProblem: api.StatusProblem{
+			list = append(list, problem{rank: rankWarning,
 				Kind: string(assess.Controlled), Tone: toneDegraded, Control: c.ID, Target: c.Target, Since: clockTime(c.Since()),
 				Summary: fmt.Sprintf("An old %s keeps %s out, although it may be a new machine", c.Action, server),
 				Cause:   controlDetail(s, c, from.Clock, from.Now),
-				Next:    "If it is new, or repaired", Command: liftCommand(c), Manual: "/docs/traffic/sidecar#drain-a-registered-server",
-			}})
+				Next:    "If it is new, or repaired", Command: liftCommand(c), Manual: "/docs/traffic/sidecar#drain-a-registered-server"})
 			break
 		}
 	}

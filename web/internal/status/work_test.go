@@ -19,7 +19,7 @@ func TestDrainedServerWithADeadAddressIsNotHealthy(t *testing.T) {
 	server := policy.Endpoint{Name: "a", Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1"), dead}}
 	standby := policy.Endpoint{Name: "b", Address: netip.MustParseAddr("192.0.2.2")}
 	pool := policy.Pool{Name: "web", Monitor: "m", Endpoints: []policy.Endpoint{server}}
-	failover := policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: "web"}}, {Steering: policy.Steering{Pool: "spare"}}}}
+	failover := policy.Steering{Failover: []policy.Branch{{Pool: "web"}, {Pool: "spare"}}}
 	www := policy.Service{Name: dnszone.MustName("www.example.com"), Steer: failover}
 
 	s := policy.NewState()

@@ -5,16 +5,14 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // nameserverProblems returns the lines about nameservers at former addresses, nodes that zones leave out, and secondaries
 // that do not follow health.
 func nameserverProblems(s *policy.State) (list []problem) {
 	for _, f := range slices.Concat(assess.NameserversOf(s).Findings(), assess.StaticSecondaries(s)) {
-		p := problem{rank: rankAdvice, StatusProblem: api.StatusProblem{
-			Kind: "set-up", Tone: toneUnknown, Summary: f.Text, Next: f.Next, Command: f.Command, Manual: f.Code.Kind().Manual,
-		}}
+		p := problem{rank: rankAdvice,
+			Kind: "set-up", Tone: toneUnknown, Summary: f.Text, Next: f.Next, Command: f.Command, Manual: f.Code.Kind().Manual}
 
 		if f.Severity != policy.SeverityNote {
 			p.rank = rankWarning

@@ -47,7 +47,7 @@ var actions = map[string]struct {
 
 // Edit returns the change that adds, replaces or removes a server, or updates or deletes services.
 func Edit(c Cluster, in api.EditOutline) (*EditSuggestion, error) {
-	ed := &editor{builder: builder{Cluster: c}, outline: in, next: c.State.Clone(), users: c.State.ServicesByPool()}
+	ed := &editor{Cluster: c, outline: in, next: c.State.Clone(), users: c.State.ServicesByPool()}
 	ed.managed = map[string]bool{}
 	out := &EditSuggestion{}
 

@@ -178,7 +178,7 @@ func (ed *editor) addPool(svc *policy.Service, s *site) {
 
 	tree := mainTree(svc)
 	if tree.Pool != "" {
-		only := []policy.Branch{{Steering: policy.Steering{Pool: tree.Pool}}}
+		only := []policy.Branch{{Pool: tree.Pool}}
 		tree.Pool = ""
 		if ed.outline.Failover {
 			tree.Failover = only
@@ -187,7 +187,7 @@ func (ed *editor) addPool(svc *policy.Service, s *site) {
 		}
 	}
 
-	branch := policy.Branch{Steering: policy.Steering{Pool: name}}
+	branch := policy.Branch{Pool: name}
 	if tree.Failover != nil {
 		ed.note("Region %s comes last in the failover order of %s.", s.region, svc.ID())
 	} else {

@@ -32,7 +32,7 @@ func Nameservers(s *policy.State, in api.NameserverOutline) (*api.NameserverSugg
 		return nil, invalidf("add and remove at most %d nameservers at a time", maxNamedNameservers)
 	}
 
-	p := &nameserverPlanner{recordEditor: recordEditor{before: s, after: s.Clone(), touched: map[rrsetKey]bool{}}}
+	p := &nameserverPlanner{before: s, after: s.Clone(), touched: map[rrsetKey]bool{}}
 	for _, host := range in.Keep {
 		former, ok := s.FormerAddresses.Get(host)
 		if !ok {

@@ -194,7 +194,7 @@ func (b *builder) addObjects(name, apex dnszone.Name, m monitor.Monitor, sites [
 		b.warnOfSplitServer(s)
 		doc.Pools = append(doc.Pools, pool)
 		b.create(map[string]any{"pool": pool})
-		branches = append(branches, policy.Branch{Steering: policy.Steering{Pool: pool.Name}, Place: s.branchPlace})
+		branches = append(branches, policy.Branch{Pool: pool.Name, Place: s.branchPlace})
 	}
 
 	svc := recommendedService()

@@ -33,7 +33,7 @@ func TestMissingNameKey(t *testing.T) {
 func TestZoneRefusesLocalNameservers(t *testing.T) {
 	const pod = "meridian-0.meridian-peers.meridian.svc.cluster.local"
 	c := Cluster{State: policy.NewState(), Members: func() []policy.MemberStatus {
-		return []policy.MemberStatus{{Member: policy.Member{Node: "meridian-0", DNSAddress: pod + ":5353"}}}
+		return []policy.MemberStatus{{Node: "meridian-0", DNSAddress: pod + ":5353"}}
 	}}
 
 	if _, err := Zone(c, api.ZoneOutline{Name: "gtm.example.org"}); err == nil || !strings.Contains(err.Error(), "--nameserver") {
@@ -47,7 +47,7 @@ func TestZoneRefusesLocalNameservers(t *testing.T) {
 func TestZoneListsEveryNode(t *testing.T) {
 	members := func() (list []policy.MemberStatus) {
 		for node, addr := range map[string]string{"a": "100.64.0.1:53", "ns1": "[2001:db8::1]:53", "c": "c.example.net:53", "agent": ""} {
-			list = append(list, policy.MemberStatus{Member: policy.Member{Node: node, DNSAddress: addr}})
+			list = append(list, policy.MemberStatus{Node: node, DNSAddress: addr})
 		}
 		return list
 	}

@@ -29,11 +29,12 @@ type Connection struct {
 
 // Get sends a GET request for the path made of the given segments, which it escapes.
 func (c *Connection) Get(ctx context.Context, path ...string) (*http.Response, error) {
-	at := strings.TrimSuffix(c.Server, "/")
+	var at strings.Builder
+	at.WriteString(strings.TrimSuffix(c.Server, "/"))
 	for _, part := range path {
-		at += "/" + url.PathEscape(part)
+		at.WriteString("/" + url.PathEscape(part))
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at, nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at.String(), nil)
 	if err != nil {
 		return nil, err
 	}

@@ -327,8 +327,7 @@ func (f *failoverTransport) requestTo(base *url.URL, req *http.Request) (*http.R
 
 // unreachableError turns a network error at base into a message that suggests a remedy.
 func unreachableError(base *url.URL, err error) error {
-	var wrapped *url.Error
-	if errors.As(err, &wrapped) {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err
 	}
 

@@ -78,8 +78,7 @@ func IsErrorKind(err error, kind string) bool {
 // WithFileName records the uploaded file's name in an API error, so that its problems print as file:line. It returns
 // err.
 func WithFileName(file string, err error) error {
-	var r *APIError
-	if errors.As(err, &r) {
+	if r, ok := errors.AsType[*APIError](err); ok {
 		r.file = file
 	}
 	return err

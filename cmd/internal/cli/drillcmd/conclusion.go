@@ -79,8 +79,8 @@ func storedReport(r *api.Report) *policy.EvacuationReport {
 func storedSteps(steps []api.DrillStepRun) (list []policy.DrillStepRun) {
 	for _, st := range steps {
 		list = append(list, policy.DrillStepRun{
-			DrillStep: policy.DrillStep{Name: st.Name},
-			Kind:      string(st.Kind), Phase: st.Phase, State: string(st.State), StartedAt: units.Nanos(st.StartedAt), Problem: st.Problem,
+			Name: st.Name,
+			Kind: string(st.Kind), Phase: st.Phase, State: string(st.State), StartedAt: units.Nanos(st.StartedAt), Problem: st.Problem,
 		})
 	}
 	return list

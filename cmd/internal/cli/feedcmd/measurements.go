@@ -57,8 +57,7 @@ func sendMeasurements(cmd *cobra.Command, g *cmdutil.GlobalFlags, dryRun *cmduti
 	}
 
 	result, r, err := cmdutil.Decode[api.WriteResult](cmdutil.ReadResponse(put(conn)))
-	var refused *cmdutil.APIError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*cmdutil.APIError](err); ok {
 		for i := range refused.Problems {
 			p := &refused.Problems[i]
 			p.Line = 0 // the user never saw the request body

@@ -166,8 +166,7 @@ func sendSignal(cmd *cobra.Command, g *cmdutil.GlobalFlags, name string, body ap
 	}
 
 	result, r, err := cmdutil.Decode[api.SignalWritten](cmdutil.ReadResponse(call()))
-	var refused *cmdutil.APIError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*cmdutil.APIError](err); ok {
 		for i := range refused.Problems {
 			p := &refused.Problems[i]
 			p.Line = 0 // the user never saw the request body

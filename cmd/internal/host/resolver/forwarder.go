@@ -107,13 +107,13 @@ func (f *Forwarder) Query(ctx context.Context, name string, typ uint16) (*dns.Ms
 		return nil, ctx.Err()
 	case a := <-renewed:
 		if a != nil {
-			return &dns.Msg{MsgHdr: dns.MsgHdr{Rcode: a.rcode}, Answer: a.records}, nil
+			return &dns.Msg{Rcode: a.rcode, Answer: a.records}, nil
 		}
 	}
 
 	for _, t := range in.turns {
 		if t.rcode != dns.RcodeSuccess {
-			return &dns.Msg{MsgHdr: dns.MsgHdr{Rcode: t.rcode}}, nil
+			return &dns.Msg{Rcode: t.rcode}, nil
 		}
 	}
 	return nil, errors.New("tried " + f.serverList())

@@ -284,7 +284,7 @@ func (c *Comparison) staticAnswer(ctx context.Context, name dnszone.Name, typ ui
 		return c.possibleAnswers(ctx, name, typ, netip.Prefix{})
 	}
 
-	own := possible{reply: reply{status: "NODATA"}}
+	own := possible{status: "NODATA"}
 	if o == nil {
 		return own, nil
 	}

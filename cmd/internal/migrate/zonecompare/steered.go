@@ -33,7 +33,7 @@ type possible struct {
 // possibleAnswers asks Meridian for all records that it may answer a query with.
 func (c *Comparison) possibleAnswers(ctx context.Context, name dnszone.Name, typ uint16, client netip.Prefix) (possible, error) {
 	x, err := c.Explain(ctx, name, typ, client)
-	p := possible{reply: reply{status: strings.ToUpper(x.Result)}, chance: map[string]float64{}, steered: x.Result == "answer", sticky: x.Sticky != "" || c.Services[name].Mixed}
+	p := possible{status: strings.ToUpper(x.Result), chance: map[string]float64{}, steered: x.Result == "answer", sticky: x.Sticky != "" || c.Services[name].Mixed}
 	if x.Result == "answer" || x.Result == "static" {
 		p.status = "NODATA"
 	}

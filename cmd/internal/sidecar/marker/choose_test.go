@@ -17,7 +17,7 @@ const name = "www.example.com"
 
 // serverWith returns a server with some monitors, whose web server takes any name on some ports.
 func serverWith(checks []api.ServerCheck, ports ...int) Server {
-	s := Server{ServerSites: api.ServerSites{Host: "192.0.2.1", Checks: checks}}
+	s := Server{Host: "192.0.2.1", Checks: checks}
 	for _, port := range ports {
 		s.Listeners = append(s.Listeners, webserver.Listener{Port: port, TLS: port == 443, Any: true})
 	}

@@ -39,7 +39,7 @@ func (s Server) candidates(name string) (list []attempt) {
 	}
 
 	for _, l := range listeners {
-		a := attempt{Target: Target{Host: s.Host, Port: l.Port, TLS: l.TLS, Name: name, Path: "/"}, rank: s.rank(l.Port)}
+		a := attempt{Host: s.Host, Port: l.Port, TLS: l.TLS, Name: name, Path: "/", rank: s.rank(l.Port)}
 		if s.Remote && s.hasListener(l.Port) {
 			a.Host = cmp.Or(l.Addr, netip.AddrFrom4([4]byte{127, 0, 0, 1})).String()
 		}

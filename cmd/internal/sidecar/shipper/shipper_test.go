@@ -175,7 +175,7 @@ func TestAgeIgnoresTheTimeZone(t *testing.T) {
 func TestGoneNeedsAQuietPeriodBeforeTheProof(t *testing.T) {
 	const drained = 60 // the last request comes a second before
 	var s Shipper
-	for second := int64(0); second < 80; second++ {
+	for second := range int64(80) {
 		for i := 0; second < drained && i < 10; i++ {
 			s.Count("a.log", request(second))
 		}

@@ -51,7 +51,7 @@ func Find(ctx context.Context) (list []Found) {
 			continue
 		}
 
-		found := Found{Server: Server{Kind: p.kind, Config: p.configs(ctx)[0]}, Unit: p.unit}
+		found := Found{Kind: p.kind, Config: p.configs(ctx)[0], Unit: p.unit}
 		if !slices.Contains(list, found) {
 			list = append(list, found)
 		}
@@ -62,7 +62,7 @@ func Find(ctx context.Context) (list []Found) {
 
 	for _, name := range Kinds {
 		if _, err := os.Stat(kinds[name].config); err == nil {
-			list = append(list, Found{Server: Server{Kind: name, Config: kinds[name].config}})
+			list = append(list, Found{Kind: name, Config: kinds[name].config})
 		}
 	}
 	return list

@@ -212,12 +212,13 @@ func (d *directive) mayUseStatus(text string, depth int) bool {
 			case strings.Contains(inner.name, "set") && inner.first() == "$"+m[1]: // by a rewrite or a script
 				return true
 			case inner.name == "map" && inner.args[len(inner.args)-1] == "$"+m[1]:
-				inputs := inner.first()
+				var inputs strings.Builder
+				inputs.WriteString(inner.first())
 				for _, entry := range inner.block {
-					inputs += " " + entry.first()
+					inputs.WriteString(" " + entry.first())
 				}
 
-				if d.mayUseStatus(inputs, depth+1) {
+				if d.mayUseStatus(inputs.String(), depth+1) {
 					return true
 				}
 			}

@@ -142,7 +142,7 @@ func (r *runner) showCause(family []*testRun) {
 func (r *runner) resultsOf(p *packageRun, end event) []result {
 	name := strings.TrimPrefix(end.Package, r.module+"/")
 	own := result{Package: name, Form: r.form, Outcome: passed, Seconds: end.Elapsed}
-	unfinished := ""
+	var unfinished strings.Builder
 	testsFailed := false
 
 	var results []result
@@ -150,7 +150,7 @@ func (r *runner) resultsOf(p *packageRun, end event) []result {
 		res := result{Package: name, Test: test.name, Form: r.form, Outcome: test.outcome, Seconds: test.seconds}
 		switch test.outcome {
 		case "":
-			unfinished += outputOfUnfinished(test)
+			unfinished.WriteString(outputOfUnfinished(test))
 			continue
 		case skipped:
 			res.Output = skipReason(test.output.String())
@@ -169,8 +169,8 @@ func (r *runner) resultsOf(p *packageRun, end event) []result {
 		results = append(results, res)
 	}
 
-	output := unfinished + p.output.String()
-	if outcome(end.Action) == failed && (!testsFailed || unfinished != "" || crash.MatchString(output)) {
+	output := unfinished.String() + p.output.String()
+	if outcome(end.Action) == failed && (!testsFailed || unfinished.String() != "" || crash.MatchString(output)) {
 		own.Outcome = failed
 		own.Output = r.relative(output)
 

@@ -160,7 +160,7 @@ func subdivisionCenters(places []geo.Place, cities []city) (map[string]geo.Cente
 		admin := slices.MaxFunc(sortedKeys(votes[code]), func(a, b string) int { return votes[code][a] - votes[code][b] })
 		division := divisions[[2]string{code[:2], admin}]
 		lat, lon := division.point()
-		centers[code] = geo.Center{Point: geo.Point{Lat: lat, Lon: lon}, Population: uint64(division.weight)}
+		centers[code] = geo.Center{Lat: lat, Lon: lon, Population: uint64(division.weight)}
 	}
 
 	if unknown != nil {

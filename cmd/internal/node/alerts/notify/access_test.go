@@ -15,17 +15,17 @@ import (
 
 func TestAccessNotices(t *testing.T) {
 	token := func(id, role string) change.Body {
-		body := change.PutToken{Token: policy.Token{ID: id, Name: id, Role: role, Hash: bytes.Repeat([]byte(id), 32)}}
+		body := change.PutToken{ID: id, Name: id, Role: role, Hash: bytes.Repeat([]byte(id), 32)}
 		if body.AllowsJoin() {
 			body.JoinKey = []byte("x")
 		}
 		return body
 	}
 	user := func(name, role string) change.Body {
-		return change.PutUser{User: policy.User{Name: name, Role: role, Password: []byte("x")}}
+		return change.PutUser{Name: name, Role: role, Password: []byte("x")}
 	}
 	secret := func(name, value string) change.Body {
-		return change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: []byte(value)}}
+		return change.PutSecret{Name: name, Sealed: []byte(value)}
 	}
 	sso := func(group string) change.Body {
 		return change.PutOIDC{OIDC: &policy.OIDC{

@@ -301,26 +301,27 @@ func (l *noticeList) addRefusals(old, next *policy.State) {
 func (l *noticeList) addDrills(old, next *policy.State) {
 	for id, r := range next.Drills.All {
 		before, known := old.Drills.Get(id)
-		text := fmt.Sprintf("%s %s (%s)", r.Noun(), id, r.Plan.Name)
+		var text strings.Builder
+		fmt.Fprintf(&text, "%s %s (%s)", r.Noun(), id, r.Plan.Name)
 		switch {
 		case r.Practice:
 		case r.Ended() && !(known && before.Ended()):
 			severity := notification.Info
 			if r.Phase != policy.DrillDone {
 				severity = notification.Warning
-				text += fmt.Sprintf(" %s (%s): %s", wording.DrillPhase(r.Phase), r.Code, wording.WithTokenNames(next, r.Problem))
+				fmt.Fprintf(&text, " %s (%s): %s", wording.DrillPhase(r.Phase), r.Code, wording.WithTokenNames(next, r.Problem))
 			} else {
-				text += " is done"
+				text.WriteString(" is done")
 				for _, warning := range drill.BypassWarnings(r.Checks) {
-					text += ". " + strings.TrimSuffix(warning, ".")
+					text.WriteString(". " + strings.TrimSuffix(warning, "."))
 				}
 			}
 			if r.Real {
-				text += ". " + strings.Join(drill.NextActions(next, &r), " ")
+				text.WriteString(". " + strings.Join(drill.NextActions(next, &r), " "))
 			}
-			l.add("drill", r.Phase, "drill/"+id, severity, text, r.EndedAt)
+			l.add("drill", r.Phase, "drill/"+id, severity, text.String(), r.EndedAt)
 		case !known:
-			l.add("drill", "put", "drill/"+id, notification.Info, fmt.Sprintf("%s was started by %s", text, wording.Actor(next, r.Actor)), r.CreatedAt)
+			l.add("drill", "put", "drill/"+id, notification.Info, fmt.Sprintf("%s was started by %s", text.String(), wording.Actor(next, r.Actor)), r.CreatedAt)
 		}
 	}
 

@@ -18,7 +18,7 @@ func notifierWithEdges(t *testing.T, count int) (n *Notifier, edges []string) {
 	for i := 1; i <= count; i++ {
 		node := fmt.Sprint("e", i)
 		edges = append(edges, node)
-		c.apply(change.PutMember{Member: policy.Member{ID: node, Node: node, Cluster: fmt.Sprintf("198.51.100.%d:7300", i), Feature: feature.Latest, Edge: true}})
+		c.apply(change.PutMember{ID: node, Node: node, Cluster: fmt.Sprintf("198.51.100.%d:7300", i), Feature: feature.Latest, Edge: true})
 	}
 	return c.addNotifier(), edges
 }

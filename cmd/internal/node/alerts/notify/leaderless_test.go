@@ -45,7 +45,7 @@ func newSurvivor(t *testing.T) *survivor {
 	}
 
 	role := func(check, role string) policy.VerdictChange {
-		return policy.VerdictChange{Verdict: policy.Verdict{Check: check, Status: policy.Up, Ramp: 100, Standing: &policy.ReplicationStatus{Role: role}}}
+		return policy.VerdictChange{Check: check, Status: policy.Up, Ramp: 100, Standing: &policy.ReplicationStatus{Role: role}}
 	}
 	s.apply(change.RecordVerdicts{Edges: []policy.VerdictChange{role("db/a@db", monitor.RolePrimary), role("db/b@db", monitor.RoleReplica)}})
 	s.setVerdicts(policy.Up, "us0/e0@web", "eu/a@web")

@@ -41,9 +41,10 @@ func (v View) describe() (string, paging.Extent) {
 	}
 
 	extent := paging.Extent{Severity: notification.Critical, Services: v.Down}
-	text := listSentence("Services that are down in its view", v.Down)
+	var text strings.Builder
+	text.WriteString(listSentence("Services that are down in its view", v.Down))
 	if len(v.Unanswered) > 0 {
-		text += listSentence("No nameserver answers it", v.Unanswered) + "; unless it is only cut off from them, none of your names resolve"
+		text.WriteString(listSentence("No nameserver answers it", v.Unanswered) + "; unless it is only cut off from them, none of your names resolve")
 		extent.Parts = append(extent.Parts, "nameservers")
 	}
 
@@ -53,12 +54,12 @@ func (v View) describe() (string, paging.Extent) {
 			title = "Overloaded at the last load report"
 		}
 
-		text += listSentence(title, targets[k.Code])
+		text.WriteString(listSentence(title, targets[k.Code]))
 		for _, target := range targets[k.Code] {
 			extent.Parts = append(extent.Parts, string(k.Code)+" "+target)
 		}
 	}
-	return text, extent
+	return text.String(), extent
 }
 
 // listSentence returns a further sentence that lists some names, or "" if there are none.

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/notification"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
@@ -15,7 +14,7 @@ func TestRejoinedNodeIsNotReportedAsRemoved(t *testing.T) {
 	w := newTestCluster(t, 1, notification.Receiver{Name: "ops", Webhook: &notification.WebhookReceiver{URL: p.URL}})
 	w.lead(w.addNotifier())
 	put := func(id, label string) {
-		w.apply(change.PutMember{Member: policy.Member{ID: id, Node: label, Cluster: "192.0.2.2:7300", Feature: feature.Latest}})
+		w.apply(change.PutMember{ID: id, Node: label, Cluster: "192.0.2.2:7300", Feature: feature.Latest})
 	}
 
 	put("old", "ns2")

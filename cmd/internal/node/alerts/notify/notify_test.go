@@ -91,7 +91,7 @@ func newTestCluster(t *testing.T, endpoints int, receivers ...notification.Recei
 	w.apply(change.InitCluster{Cluster: policy.Cluster{ID: "test"}, Member: policy.Member{ID: "1", Node: "ns1", Cluster: "192.0.2.1:7300", Feature: feature.Latest, Voter: true}, Token: policy.Token{ID: "t", Hash: hash[:], Role: "admin"}})
 	w.apply(change.RaiseFeature{Level: feature.Latest})
 	for _, name := range []string{"key", "url", "hook"} {
-		w.apply(change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: []byte{1}}})
+		w.apply(change.PutSecret{Name: name, Sealed: []byte{1}})
 	}
 
 	zone, _, err := zonefile.Parse(strings.NewReader(webtest.Zone), dnszone.MustName("example.com"), "", zonefile.Limits{})
@@ -101,7 +101,7 @@ func newTestCluster(t *testing.T, endpoints int, receivers ...notification.Recei
 	w.apply(change.PutZone{Zone: zone})
 
 	c := policy.Config{Regions: []policy.Region{{Name: "us"}, {Name: "eu"}}, Monitors: []monitor.Monitor{{Name: "web", TCP: &monitor.TCPCheck{Port: 80}}}}
-	for i := 0; i < endpoints; i++ {
+	for i := range endpoints {
 		pool, region := fmt.Sprintf("us%d", i/200), "us"
 		if i%200 == 0 {
 			c.Pools = append(c.Pools, policy.Pool{Name: pool, Region: region, Monitor: "web"})
@@ -113,7 +113,7 @@ func newTestCluster(t *testing.T, endpoints int, receivers ...notification.Recei
 	c.Pools = append(c.Pools, policy.Pool{Name: "eu", Region: "eu", Monitor: "web", Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("203.0.113.1")}}})
 	svc := policy.Service{Name: dnszone.MustName(www)}
 	for _, p := range c.Pools {
-		svc.Steer.Failover = append(svc.Steer.Failover, policy.Branch{Steering: policy.Steering{Pool: p.Name}})
+		svc.Steer.Failover = append(svc.Steer.Failover, policy.Branch{Pool: p.Name})
 	}
 
 	c.Services, c.Notifications = []policy.Service{svc}, receivers
@@ -164,8 +164,8 @@ func (w *testCluster) setVerdicts(status policy.Status, checks ...string) {
 	var edges []policy.VerdictChange
 	for _, c := range checks {
 		old, _ := w.State().Verdicts.Get(c)
-		edges = append(edges, policy.VerdictChange{Host: old.NewHost, Verdict: policy.Verdict{Check: c, Status: status, Since: w.State().Clock + 1, Ramp: 100,
-			Ballots: []policy.Ballot{{Vantage: "ns1", Status: status, Error: "connection refused"}}}})
+		edges = append(edges, policy.VerdictChange{Host: old.NewHost, Check: c, Status: status, Since: w.State().Clock + 1, Ramp: 100,
+			Ballots: []policy.Ballot{{Vantage: "ns1", Status: status, Error: "connection refused"}}})
 	}
 	w.apply(change.RecordVerdicts{Edges: edges})
 }
@@ -467,7 +467,7 @@ func TestNonHealthEvents(t *testing.T) {
 		w.apply(change.DeleteControl{ID: id})
 	}
 
-	w.apply(change.PutMember{Member: policy.Member{ID: "2", Node: "ns2", Cluster: "192.0.2.2:7300", Feature: feature.Latest}})
+	w.apply(change.PutMember{ID: "2", Node: "ns2", Cluster: "192.0.2.2:7300", Feature: feature.Latest})
 	now := time.Now()
 	for _, silent := range []time.Duration{12 * time.Second, 13 * time.Second} { // the second is a repeat, which is ignored
 		n.ObserveProblems(Problems{Lost: map[string]time.Duration{"ns2": silent}, Spare: policy.FailureTolerance{Voters: 1}}, now)

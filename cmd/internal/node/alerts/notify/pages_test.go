@@ -45,7 +45,7 @@ func newShift(t *testing.T, services int, route notification.Route) *shift {
 				pool.Spec.Name, pool.Spec.Region = fmt.Sprint(region, i), region
 				state.Pools.Set(pool.Spec.Name, pool)
 				setVerdict(pool.Spec.Name, policy.Up)(state)
-				svc.Steer.Failover = append(svc.Steer.Failover, policy.Branch{Steering: policy.Steering{Pool: pool.Spec.Name}})
+				svc.Steer.Failover = append(svc.Steer.Failover, policy.Branch{Pool: pool.Spec.Name})
 			}
 			state.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 		}

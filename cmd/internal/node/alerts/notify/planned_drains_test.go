@@ -29,7 +29,7 @@ func newScenario(t *testing.T) *scenario {
 	for _, name := range []string{"us", "eu"} {
 		s.Regions.Set(name, policy.Object[policy.Region]{Spec: policy.Region{Name: name}})
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: policy.Pool{Name: name, Region: name, Monitor: "m", Endpoints: []policy.Endpoint{{Name: "a", Hostname: dnszone.MustName(name + ".example.net")}}}})
-		svc.Steer.Failover = append(svc.Steer.Failover, policy.Branch{Steering: policy.Steering{Pool: name}})
+		svc.Steer.Failover = append(svc.Steer.Failover, policy.Branch{Pool: name})
 	}
 
 	s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})

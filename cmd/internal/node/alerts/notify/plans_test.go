@@ -48,7 +48,7 @@ func TestPagesNameAStalledFailover(t *testing.T) {
 	s := newScenario(t)
 	s.step(setVerdict("eu", policy.Up))
 	s.step(func(next *policy.State) {
-		stalled := policy.DrillStepRun{DrillStep: policy.DrillStep{Name: "quiet"}, State: policy.StepRunning, Awaits: "a log"}
+		stalled := policy.DrillStepRun{Name: "quiet", State: policy.StepRunning, Awaits: "a log"}
 		next.Drills.Set("d7", policy.Drill{ID: "d7", Real: true, Practice: true, Steps: []policy.DrillStepRun{stalled}})
 	})
 

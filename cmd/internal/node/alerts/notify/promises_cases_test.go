@@ -219,7 +219,7 @@ func TestHealthyRuleSeesDeadAddressesAndLifts(t *testing.T) {
 	forced = forced.with(forced.state.WithControls([]policy.Control{{ID: "d", Target: "pool/dual", Action: policy.Drain, Source: policy.ByDrill}}))
 
 	ipv6Is := func(status policy.Status) change.RecordVerdicts {
-		return change.RecordVerdicts{Edges: []policy.VerdictChange{{Verdict: policy.Verdict{Check: "dual-eu/a@m#2001:db8::5", Status: status, Ramp: 100}}}}
+		return change.RecordVerdicts{Edges: []policy.VerdictChange{{Check: "dual-eu/a@m#2001:db8::5", Status: status, Ramp: 100}}}
 	}
 
 	for _, c := range []struct {

@@ -226,7 +226,7 @@ func (w world) ask(snap *snapshot.Snapshot) replies {
 // sample asks each question n times, and returns the servers in each answer. The queries come from different networks, with
 // evenly spaced random numbers.
 func (w world) sample(snap *snapshot.Snapshot, n uint64) map[question][][]int {
-	view, responder := answer.NewView(nil, snap), answer.Responder{Options: answer.Options{UDPSize: 1232}}
+	view, responder := answer.NewView(nil, snap), answer.Responder{UDPSize: 1232}
 	got, parsed := map[question][][]int{}, map[string][]int{}
 
 	// These are reused, because a run of the tests asks millions of times.

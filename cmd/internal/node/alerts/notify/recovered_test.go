@@ -61,8 +61,8 @@ func TestRecoveryResolvesPageOfLostNode(t *testing.T) {
 
 func TestRecoveryResolvesAlertsOfRemovedMembers(t *testing.T) {
 	s := newSurvivor(t)
-	s.apply(change.PutMember{Member: policy.Member{ID: "2", Node: "ns2", Cluster: "192.0.2.2:7300", Feature: feature.Latest}})
-	s.apply(change.PutMember{Member: policy.Member{ID: "3", Node: "agent", Cluster: "192.0.2.3:7300", Feature: feature.Latest, Agent: true}})
+	s.apply(change.PutMember{ID: "2", Node: "ns2", Cluster: "192.0.2.2:7300", Feature: feature.Latest})
+	s.apply(change.PutMember{ID: "3", Node: "agent", Cluster: "192.0.2.3:7300", Feature: feature.Latest, Agent: true})
 	s.n.ObserveProblems(Problems{Lost: map[string]time.Duration{"ns2": time.Minute, "agent": time.Minute}}, s.now)
 
 	s.recoverCluster()

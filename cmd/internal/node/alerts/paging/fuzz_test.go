@@ -29,7 +29,7 @@ func FuzzPageRecords(f *testing.F) {
 		records := strings.Split(joined, "|")
 		p := New(DefaultTiming, records)
 		now := time.Unix(1e9, 0)
-		firing := []Problem{{Notice: notification.Notice{Key: key, Severity: notification.Critical}}}
+		firing := []Problem{{Key: key, Severity: notification.Critical}}
 
 		var resolved []string
 		for step := range 6 {

@@ -67,7 +67,7 @@ func New(timing Timing, records []string) *Pager {
 // not fire in the first step, it counts as having stopped then.
 func (p *Pager) restore(pg *page, key string) {
 	if p.problems[key] == nil {
-		p.problems[key] = &tracked{Problem: Problem{Notice: notification.Notice{Key: key}}, width: widthOf(key)}
+		p.problems[key] = &tracked{Key: key, width: widthOf(key)}
 		p.problems[key].moveTo(pg)
 		p.problems[key].inherited = pg.isAccepted() && pg.Accepted.Parts == nil
 	}

@@ -173,7 +173,7 @@ func TestWhatDoesNotGrowPasses(t *testing.T) {
 		zone("example.com", "www A 192.0.2.2"),
 		c.transfer(6000, false),
 		change.PutControl{Target: "endpoint/web/a", Action: policy.Drain},
-		change.PutToken{Token: policy.Token{ID: "ben", Name: "ben", Role: policy.RoleViewer, Hash: make([]byte, sha256.Size)}},
+		change.PutToken{ID: "ben", Name: "ben", Role: policy.RoleViewer, Hash: make([]byte, sha256.Size)},
 		change.RecordVerdicts{},
 		batch(change.DeleteObject{Object: "pool/three", Force: true}, largePool("four")),
 		draft(change.DeleteObject{Object: "pool/three", Force: true}),
@@ -261,7 +261,7 @@ func TestSmallestNodeDecides(t *testing.T) {
 	c := newFullCluster(t)
 	small := c.Memory
 	announce := func(memory int64) {
-		c.apply(change.PutMember{Member: policy.Member{ID: "ns2", Node: "ns2", Memory: memory}})
+		c.apply(change.PutMember{ID: "ns2", Node: "ns2", Memory: memory})
 	}
 
 	c.Memory = 0
@@ -327,7 +327,7 @@ func TestInvalidBatchesAreBounded(t *testing.T) {
 
 	replacing := cycle
 	replacing.ReplaceRecords = true
-	keeping := change.DeleteObject{Object: "service/www.example.com", RecordOptions: change.RecordOptions{KeepRecords: true}}
+	keeping := change.DeleteObject{Object: "service/www.example.com", KeepRecords: true}
 
 	for _, b := range []change.Body{batch(cycle), batch(replacing), batch(cycle, keeping), draft(cycle)} {
 		if err := c.Check(change.Change{Body: b}); err != nil {

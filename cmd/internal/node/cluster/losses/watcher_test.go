@@ -62,7 +62,7 @@ func newCommonState(t *testing.T) *policy.State {
 	}
 
 	user := func(name string) change.Body {
-		return change.PutUser{User: policy.User{Name: name, Role: policy.RoleAdmin, Password: []byte("x")}}
+		return change.PutUser{Name: name, Role: policy.RoleAdmin, Password: []byte("x")}
 	}
 	return after(t, s, change.PutToken{Token: token("leaked")}, user("ann"), user("bob"), drain("ap"))
 }

@@ -125,10 +125,10 @@ func formatDelay(d time.Duration) string {
 // A node that took its own reply for another's would conclude that it has missed nothing.
 func TestStartingNodeIgnoresItsOwnReply(t *testing.T) {
 	for id, counts := range map[string]bool{"self": false, "": false, "other": true} {
-		m := &Manager{Deps: Deps{ID: new(ID), State: policy.NewState}}
+		m := &Manager{ID: new(ID), State: policy.NewState}
 		m.ID.Set("self")
 		m.Peers = &rpc.Client{Exchange: func(_ context.Context, _, _ string, _, out any) error {
-			out.(*rpc.StatusReply).MemberStatus = policy.MemberStatus{Member: policy.Member{ID: id}, Applied: 50}
+			out.(*rpc.StatusReply).MemberStatus = policy.MemberStatus{ID: id, Applied: 50}
 			return nil
 		}}
 

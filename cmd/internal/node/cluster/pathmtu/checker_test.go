@@ -51,7 +51,7 @@ func TestBlackHole(t *testing.T) {
 			time.Sleep(step.wait)
 
 			var a policy.Alarms
-			own := rpc.Reply[rpc.StatusReply]{Member: policy.Member{Node: "ns1"}, Value: rpc.StatusReply{Stalled: c.Stalled()}}
+			own := rpc.Reply[rpc.StatusReply]{Node: "ns1", Value: rpc.StatusReply{Stalled: c.Stalled()}}
 			AddAlarm([]rpc.Reply[rpc.StatusReply]{own, {Member: other}}, func(string) time.Duration { return step.silence }, &a)
 			if got := strings.Join(a.Warnings, ""); strings.Contains(got, "between ns1 and ns2") != step.alarm {
 				t.Errorf("%s: the alarm is %q; want one: %v", step.what, got, step.alarm)

@@ -36,7 +36,7 @@ func TestReportWaitsForNodes(t *testing.T) {
 			s := policy.NewState()
 			s.Feature = feature.Drill
 			s.Drills.Set("d1", policy.Drill{ID: "d1", Phase: policy.DrillDone, EndedAt: began.UnixNano(), Steps: []policy.DrillStepRun{
-				{DrillStep: policy.DrillStep{Drain: []string{"region/us"}}, Kind: policy.StepDrain, State: policy.StepDone, StartedAt: began.UnixNano(), Controls: []string{"c1"}},
+				{Drain: []string{"region/us"}, Kind: policy.StepDrain, State: policy.StepDone, StartedAt: began.UnixNano(), Controls: []string{"c1"}},
 			}})
 			ctx, stop := context.WithCancel(t.Context())
 			written := time.Duration(-1)

@@ -142,7 +142,7 @@ func TestUntilBelowGivesUpOnlyWhatIsLost(t *testing.T) {
 		"another node is lost":         {[]tail.Row{silent("a"), row("b", 0, 1)}, []string{"east", "west"}, false, "cannot reach west"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			g := newStage(policy.DrillStepRun{Kind: policy.StepUntilBelow, DrillStep: policy.DrillStep{UntilBelow: "1%"}})
+			g := newStage(policy.DrillStepRun{Kind: policy.StepUntilBelow, UntilBelow: "1%"})
 			g.unreachable, g.rows = c.unreachable, func() []tail.Row { return c.rows }
 
 			r := g.lead(t, 70*time.Second)
@@ -161,7 +161,7 @@ func TestUntilBelowGivesUpOnlyWhatIsLost(t *testing.T) {
 func TestFallingTrafficIsProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		g := newStage(policy.DrillStepRun{Kind: policy.StepUntilBelow, DrillStep: policy.DrillStep{UntilBelow: "1%"}})
+		g := newStage(policy.DrillStepRun{Kind: policy.StepUntilBelow, UntilBelow: "1%"})
 		g.rows = func() []tail.Row { // it falls for three minutes
 			return []tail.Row{row("b", max(10, 100-time.Since(began).Seconds()/2), 1)}
 		}

@@ -85,8 +85,8 @@ func TestStepsAndReportsAgree(t *testing.T) {
 		}
 
 		r := policy.Drill{Steps: []policy.DrillStepRun{
-			{DrillStep: policy.DrillStep{Drain: []string{"pool/main"}}, StartedAt: 1, Controls: []string{"c2"}},
-			{DrillStep: policy.DrillStep{UntilBelow: "1%", Floor: c.floor}},
+			{Drain: []string{"pool/main"}, StartedAt: 1, Controls: []string{"c2"}},
+			{UntilBelow: "1%", Floor: c.floor},
 		}}
 		term := &leader.Term{State: func() *policy.State { return s }, Clock: func() int64 { return 1 }}
 		d := NewRunner(term, envWithRates{now: map[string]float64{"endpoint/main/a": c.own, "endpoint/copy/a": c.twin}})

@@ -78,8 +78,8 @@ func (p *answerProber) watchDepartures(l publish.Swap, gone []Departure) {
 				continue
 			}
 			p.enqueue(&answerWatch{
-				AnswerObservation: policy.AnswerObservation{Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Decided: e.decided},
-				before:            l.Old, names: names, until: e.until.Add(watchAfterWindow),
+				Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Decided: e.decided,
+				before: l.Old, names: names, until: e.until.Add(watchAfterWindow),
 			})
 		}
 	}
@@ -94,7 +94,7 @@ func (p *answerProber) watchDrills() {
 			continue
 		}
 		for id := range s.Services.All { // any service shows whether a node answers
-			p.enqueue(&answerWatch{AnswerObservation: policy.AnswerObservation{Service: id, By: by}, until: p.clock.Wall(r.ExpiresAt)})
+			p.enqueue(&answerWatch{Service: id, By: by, until: p.clock.Wall(r.ExpiresAt)})
 			break
 		}
 	}

@@ -71,8 +71,8 @@ func TestAnswerProber(t *testing.T) {
 	}()
 
 	o.enqueue(&answerWatch{
-		AnswerObservation: policy.AnswerObservation{Service: "www.example.com", Endpoint: epA, Cause: policy.DepartureVerdict, By: "x", Decided: 7},
-		names:             []string{"192.0.2.1", "a.example.net"}, until: time.Now().Add(time.Hour),
+		Service: "www.example.com", Endpoint: epA, Cause: policy.DepartureVerdict, By: "x", Decided: 7,
+		names: []string{"192.0.2.1", "a.example.net"}, until: time.Now().Add(time.Hour),
 	})
 	saw := func(node string) policy.AnswerObservation {
 		for _, v := range o.results() {

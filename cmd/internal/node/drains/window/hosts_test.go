@@ -111,7 +111,7 @@ func (w *trackerFixture) do(steps ...string) {
 		default:
 			var c policy.Config
 			must(document.DecodeInto([]byte(step), "", &c))
-			w.apply(change.PutObject{Config: c, RecordOptions: change.RecordOptions{ReplaceRecords: true}})
+			w.apply(change.PutObject{Config: c, ReplaceRecords: true})
 		}
 	}
 }
@@ -119,7 +119,7 @@ func (w *trackerFixture) do(steps ...string) {
 // window returns the window of an endpoint for the whole cluster, which has only this node.
 func (w *trackerFixture) window(endpoint string) policy.Window {
 	q := policy.WindowQuery{Endpoints: []string{endpoint}}
-	node := policy.NodeWindow{Publication: policy.Publication{Reachable: true, PublishedAt: w.now, JournalledAt: w.now}}
+	node := policy.NodeWindow{Reachable: true, PublishedAt: w.now, JournalledAt: w.now}
 	node.ClosesAt = w.tracker.cachedUntil(q).closesAt()
 	return w.tracker.withSecondaries(q, policy.MergeNodeWindows(q, []policy.NodeWindow{node}, w.now))
 }

@@ -51,7 +51,7 @@ func (r *rateStore) update(k seriesKey, change func(*storedSeries)) {
 		if r.series == nil {
 			r.series = map[seriesKey]*storedSeries{}
 		}
-		s = &storedSeries{Series: tail.Series{Name: k.name, Source: k.source, Load: k.load}}
+		s = &storedSeries{Name: k.name, Source: k.source, Load: k.load}
 		r.series[k] = s
 		r.created++
 	}

@@ -148,11 +148,11 @@ func (r *Reply) atTime(now time.Time) policy.NodeWindow {
 		return now.Add(-*age)
 	}
 
-	w := policy.NodeWindow{MaxTTL: r.TTL, StillServed: r.Served, AppliedAt: ago(r.Applied), LastAnswer: ago(r.Last)}
-	w.Reachable = true
-	w.PublishedAt = ago(r.Published)
-	w.JournalledAt = ago(r.Journalled)
-	w.Error = r.Error
+	w := policy.NodeWindow{MaxTTL: r.TTL, StillServed: r.Served, AppliedAt: ago(r.Applied), LastAnswer: ago(r.Last),
+		Reachable:    true,
+		PublishedAt:  ago(r.Published),
+		JournalledAt: ago(r.Journalled),
+		Error:        r.Error}
 
 	if r.Out != nil {
 		w.PublishedAt, w.Pending = ago(r.Out), true

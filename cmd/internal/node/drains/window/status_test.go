@@ -12,9 +12,9 @@ func TestCachedReplyOfUnreachableNode(t *testing.T) {
 	var k replyCache
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	q := policy.WindowQuery{Index: 17, Endpoints: []string{epA}}
-	results := policy.NodeWindow{Publication: policy.Publication{ID: "m1", Reachable: true, PublishedAt: now, JournalledAt: now}, ClosesAt: now.Add(31 * time.Second)}
+	results := policy.NodeWindow{ID: "m1", Reachable: true, PublishedAt: now, JournalledAt: now, ClosesAt: now.Add(31 * time.Second)}
 
-	lost := policy.NodeWindow{Publication: policy.Publication{ID: "m1", Error: "no answer"}}
+	lost := policy.NodeWindow{ID: "m1", Error: "no answer"}
 	if got := k.merge(q, []policy.NodeWindow{lost}); got[0].Done() {
 		t.Errorf("merge() of a node that never replied = %+v, want it not done", got)
 	}

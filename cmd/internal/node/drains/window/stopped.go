@@ -79,7 +79,7 @@ func (svc *Service) addStopped(list []policy.Departure, m policy.Member) {
 		return
 	}
 
-	unknown := policy.NodeWindow{Publication: policy.Publication{Node: m.Node, ID: m.ID}}
+	unknown := policy.NodeWindow{Node: m.Node, ID: m.ID}
 	for i := range list {
 		d := &list[i]
 		if d.DecidedAt.IsZero() { // another node's own decision

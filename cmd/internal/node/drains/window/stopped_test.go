@@ -38,7 +38,7 @@ func TestConfirmedStopCountsWhatTheNodeMayHaveServed(t *testing.T) {
 		if got := n.ClosesAt.Sub(w.now); got != tt.want || !n.Done() || !strings.HasPrefix(n.Stopped, "ann confirmed") {
 			t.Errorf("%s: the window lasts %v (%s), want %v on ann's word", name, got, n.Stopped, tt.want)
 		}
-		if svc.withStop(q, policy.NodeWindow{Publication: policy.Publication{Reachable: true}}).Done() {
+		if svc.withStop(q, policy.NodeWindow{Reachable: true}).Done() {
 			t.Errorf("%s: the statement replaced the reply of a reachable node", name)
 		}
 	}

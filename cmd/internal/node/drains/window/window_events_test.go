@@ -37,7 +37,7 @@ func TestWindowEvents(t *testing.T) {
 			return w
 		}, []string{"0s draining server web/a and 1 more left the answers"}},
 		{"a node that stays out of reach", func(time.Duration) policy.Window {
-			return policy.Window{State: policy.WindowIncomplete, Nodes: []policy.NodeWindow{{Publication: policy.Publication{Node: "ns3"}}}}
+			return policy.Window{State: policy.WindowIncomplete, Nodes: []policy.NodeWindow{{Node: "ns3"}}}
 		}, []string{"5m1s incomplete the TTL window of server web/a and 1 more is incomplete: cannot reach [ns3]; if it is off, run meridian cluster confirm-stopped ns3"}},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -24,7 +24,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/model/secrets"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -92,8 +91,8 @@ pools:
 	if err != nil {
 		t.Fatal(err)
 	}
-	joiner := change.PutToken{Token: policy.Token{ID: "join", Name: "join", Hash: hash[:], Role: policy.RoleAgent}, JoinKey: joinKey}
-	for _, b := range []change.Body{joiner, change.PutSecret{Secret: secrets.Secret{Name: "pw", Sealed: sealed}}, change.PutConfig{Config: *doc}} {
+	joiner := change.PutToken{ID: "join", Name: "join", Hash: hash[:], Role: policy.RoleAgent, JoinKey: joinKey}
+	for _, b := range []change.Body{joiner, change.PutSecret{Name: "pw", Sealed: sealed}, change.PutConfig{Config: *doc}} {
 		if out, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: b}); err != nil || out.Refused != nil {
 			t.Fatalf("proposing %T: error %v, refusal %v; want neither", b, err, out.Refused)
 		}

@@ -271,10 +271,10 @@ func TestVerdictLog(t *testing.T) {
 	dir := t.TempDir()
 	s := Open(dir, discardLogger())
 	edge := func(check string, at int) {
-		e := policy.VerdictEvent{Index: uint64(at), At: start.Add(time.Duration(at) * time.Second)}
-		e.Check = check
-		e.Status = policy.Down
-		e.Ballots = []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "why"}}
+		e := policy.VerdictEvent{Index: uint64(at), At: start.Add(time.Duration(at) * time.Second),
+			Check:   check,
+			Status:  policy.Down,
+			Ballots: []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "why"}}}
 		s.writeVerdictChange(e)
 	}
 

@@ -53,8 +53,8 @@ func TestHistoriesAreJoined(t *testing.T) {
 	at := func(i int) time.Time { return base.Add(time.Duration(i) * time.Minute) }
 	edge := func(index uint64) policy.VerdictEvent { return policy.VerdictEvent{Index: index, At: at(int(index))} }
 	replies := []rpc.Reply[historyReply]{
-		{Member: policy.Member{Node: "ns2"}, Value: historyReply{"c": {Points: []policy.HistoryPoint{{At: at(0), Judged: true, Status: policy.Down, Down: 1}, {At: at(3), Judged: true, Status: policy.Up}}, Edges: []policy.VerdictEvent{edge(2)}}}},
-		{Member: policy.Member{Node: "ns1"}, Value: historyReply{"c": {
+		{Node: "ns2", Value: historyReply{"c": {Points: []policy.HistoryPoint{{At: at(0), Judged: true, Status: policy.Down, Down: 1}, {At: at(3), Judged: true, Status: policy.Up}}, Edges: []policy.VerdictEvent{edge(2)}}}},
+		{Node: "ns1", Value: historyReply{"c": {
 			Points: []policy.HistoryPoint{{At: at(0), Judged: true, Status: policy.Up, Probed: true, Loss: 1}, {At: at(1), Judged: true, Status: policy.Up, Probed: true}, {At: at(2), Probed: true}},
 			Edges:  []policy.VerdictEvent{edge(3), edge(2)},
 		}}},

@@ -39,13 +39,13 @@ func newRecheckWorld(t testing.TB, services int) *recheckWorld {
 
 	both := policy.Endpoint{Name: "a", Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")}}
 	for i := range services {
-		svc := policy.Service{Name: dnszone.MustName(fmt.Sprintf("s%d.example.com", i)), LastResort: &policy.LastResort{Steering: policy.Steering{Pool: "web"}}}
+		svc := policy.Service{Name: dnszone.MustName(fmt.Sprintf("s%d.example.com", i)), LastResort: &policy.LastResort{Pool: "web"}}
 		for _, pool := range []policy.Pool{
 			{Name: fmt.Sprint("main", i), Monitor: "tcp", Endpoints: sorry.Spec.Endpoints[:2]},
 			{Name: fmt.Sprint("spare", i), Monitor: "tcp", Endpoints: []policy.Endpoint{both}},
 		} {
 			s.Pools.Set(pool.Name, policy.Object[policy.Pool]{Spec: pool})
-			svc.Steer.Failover = append(svc.Steer.Failover, policy.Branch{Steering: policy.Steering{Pool: pool.Name}})
+			svc.Steer.Failover = append(svc.Steer.Failover, policy.Branch{Pool: pool.Name})
 		}
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 	}

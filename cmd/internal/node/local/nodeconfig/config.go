@@ -51,14 +51,14 @@ type Config struct {
 	DNS     DNS     `json:"dns"`
 	API     API     `json:"api"`
 	Cluster Cluster `json:"cluster"`
-	Geo     Geo     `json:"geo,omitempty"`
-	Probing Probing `json:"probing,omitempty"`
+	Geo     Geo     `json:"geo"`
+	Probing Probing `json:"probing"`
 	Metrics Metrics `json:"metrics,omitzero"`
 	Dnstap  *Dnstap `json:"dnstap,omitempty"`
 	Census  Census  `json:"census,omitzero"`
 
-	Notifications Notifications `json:"notifications,omitempty"`
-	Backup        Backup        `json:"backup,omitempty"`
+	Notifications Notifications `json:"notifications"`
+	Backup        Backup        `json:"backup"`
 	ACME          *acme.Config  `json:"acme,omitempty"`
 	Proxy         *egress.Proxy `json:"proxy,omitempty"`
 }
@@ -276,8 +276,7 @@ func (c *Config) Validate() error {
 
 	switch c.Role {
 	case RoleNode:
-		var dns *apierr.Error
-		if errors.As(c.validateDNS(), &dns) {
+		if dns, ok := errors.AsType[*apierr.Error](c.validateDNS()); ok {
 			p = append(p, dns.Problems...)
 		}
 		c.validateExposure(&p, "tokens would be sent unencrypted; set api.tls: {cert, key}, or api.insecure: true if a proxy terminates TLS")

@@ -348,7 +348,7 @@ func phasesOf(effects []*period, tolerance int64, common func(effect) effect) (l
 		i := slices.IndexFunc(recent[e], func(ph *phase) bool { return max(p.To-ph.To, ph.To-p.To) <= tolerance })
 		if i < 0 {
 			i = len(recent[e])
-			recent[e] = append(recent[e], &phase{period: period{facts: p.facts}})
+			recent[e] = append(recent[e], &phase{facts: p.facts})
 			list = append(list, recent[e][i])
 		}
 

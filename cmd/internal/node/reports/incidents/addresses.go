@@ -31,7 +31,7 @@ func (t *tracker) surveyAddresses(
 	for _, a := range o.snap.AddressStatuses(pool, &pool.Endpoints[i]) {
 		target := policy.AddressCheckID(m.ID, a.Address)
 		s := &sighting{
-			cause:     cause{Code: assess.Down, Why: a.Cause, Region: m.Region, Since: units.Nanos(a.Since)},
+			Code: assess.Down, Why: a.Cause, Region: m.Region, Since: units.Nanos(a.Since),
 			unplanned: m.Drained == "",
 		}
 

@@ -262,7 +262,7 @@ func (t *tracker) addExposure(o *observation, failure *entry, s *sighting, serve
 
 	open := func(k kind, from int64, services []string) *entry {
 		e := &entry{
-			facts:    facts{Kind: k, span: span{from, forever}, Behind: o.behind},
+			Kind: k, span: span{from, forever}, Behind: o.behind,
 			target:   failure.target,
 			services: [][]string{services},
 		}

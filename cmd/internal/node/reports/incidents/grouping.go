@@ -99,7 +99,7 @@ func joinsWave(wave span, at int64) bool {
 func (g *grouping) gather(p *period) *incident {
 	if g.gathered == nil || !joinsWave(g.wave, p.From) {
 		g.wave.From = p.From
-		g.gathered = &incident{id: p.incidentID(), span: span{From: p.From}}
+		g.gathered = &incident{id: p.incidentID(), From: p.From}
 		g.incidents = append(g.incidents, g.gathered)
 	}
 

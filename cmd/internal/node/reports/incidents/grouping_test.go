@@ -11,7 +11,7 @@ import (
 func TestRelapseOfUnreliablePool(t *testing.T) {
 	failure := func(target string, code assess.Code, s, needed span) *period {
 		return &period{
-			facts:    facts{Kind: kindFailure, span: s, cause: cause{Code: code, Since: s.From, Needed: needed, Recovered: true}},
+			Kind: kindFailure, span: s, Code: code, Since: s.From, Needed: needed, Recovered: true,
 			Services: []string{www},
 			Targets:  []string{target},
 		}
@@ -48,8 +48,8 @@ func TestFailureOfAnotherRegionIsNoRelapse(t *testing.T) {
 	outage := func(region string, s span) []*period {
 		failed := cause{Code: assess.Down, Region: region, Since: s.From, Needed: s, Recovered: true}
 		return []*period{
-			{facts: facts{Kind: kindFailure, span: s, cause: failed}, Services: []string{www}, Targets: []string{"endpoint/" + region + "/a"}},
-			{facts: facts{Kind: kindEffect, span: s, effect: effect{State: assess.StateFallback}}, Services: []string{www}},
+			{Kind: kindFailure, span: s, cause: failed, Services: []string{www}, Targets: []string{"endpoint/" + region + "/a"}},
+			{Kind: kindEffect, span: s, State: assess.StateFallback, Services: []string{www}},
 		}
 	}
 

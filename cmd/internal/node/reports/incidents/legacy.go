@@ -71,13 +71,12 @@ func (r *Recorder) loadEarlier() {
 func (old *record) segment(node string) *segment {
 	all := &segment{Name: node + "-" + old.ID, Node: node, Version: units.Nanos(old.Until)}
 	add := func(k kind, from, to int64) *period {
-		p := &period{facts: facts{
+		p := &period{
 			Kind:     k,
 			span:     span{from, max(to, from+1)},
 			Behind:   old.Alone,
 			Incident: old.ID,
-			Partial:  old.Partial || old.Open,
-		}}
+			Partial:  old.Partial || old.Open}
 
 		for _, text := range old.Changes {
 			p.Changes = append(p.Changes, revision{Text: text})

@@ -154,7 +154,7 @@ func gravest(periods []*period) (list []*period) {
 		for _, s := range stretchesOf(byService[service]) {
 			if alike[s] == nil {
 				alike[s] = &period{
-					facts:   facts{Kind: kindEffect, span: s.span, Cut: s.cut, effect: s.first.effect},
+					Kind: kindEffect, span: s.span, Cut: s.cut, effect: s.first.effect,
 					Changes: s.first.Changes,
 				}
 				list = append(list, alike[s])

@@ -88,10 +88,10 @@ func (v *view) segments(node string) []*segment {
 		h.Until = w.To
 		for service := range v.states {
 			e := period{
-				facts:    facts{Kind: kindEffect, span: w.span, Behind: w.Behind},
+				Kind: kindEffect, span: w.span, Behind: w.Behind,
 				Services: []string{fmt.Sprint(service)},
-			}
-			e.State = v.states[service][slot]
+
+				State: v.states[service][slot]}
 
 			f := e
 			f.Kind = kindFailure

@@ -128,7 +128,7 @@ func TestSecondFailureOfAPoolIsOneRelapse(t *testing.T) {
 	again := span{From: 11 * minute, To: 12 * minute}
 	failed := func(s span, whole bool, targets ...string) *period {
 		return &period{
-			facts:   facts{span: s, cause: cause{Since: s.From, Whole: whole, Recovered: true}},
+			span: s, Since: s.From, Whole: whole, Recovered: true,
 			Targets: targets,
 		}
 	}

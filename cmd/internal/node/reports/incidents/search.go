@@ -252,7 +252,7 @@ func (r *Recorder) completeFrom(from, until time.Time) time.Time {
 // Find returns a list with the incident that has an ID and its details, or an empty list if no node knows it. The
 // incident's reports have only their IDs.
 func (r *Recorder) Find(ctx context.Context, id string) api.IncidentList {
-	list := r.search(ctx, query{ID: id, ListIncidentsParams: api.ListIncidentsParams{Limit: 1}})
+	list := r.search(ctx, query{ID: id, Limit: 1})
 
 	st := r.archive.story()
 	if found := st.withID(id); len(found) > 0 && len(list.Items) > 0 {

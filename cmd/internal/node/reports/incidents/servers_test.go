@@ -124,9 +124,9 @@ func TestDirectoryKnowsFormerServers(t *testing.T) {
 	}
 
 	f := &failure{
-		target: "endpoint/www/server-1",
-		span:   span{edit.Clock - 1, edit.Clock + 1},
-		cause:  cause{Recovered: true},
+		target:    "endpoint/www/server-1",
+		span:      span{edit.Clock - 1, edit.Clock + 1},
+		Recovered: true,
 	}
 	if f.lookUpServer(newDirectory(s)); f.server.name != "192.0.2.1" || f.Recovered {
 		t.Errorf("an old record has the server %q and recovered=%v, want 192.0.2.1 without a recovery",
@@ -162,7 +162,7 @@ func TestRollingUpgradeLeavesNoDoubt(t *testing.T) {
 	var segments []*segment
 	for node, s := range map[string]span{"ns1": {minute, 3 * minute}, "ns2": {2 * minute, 4 * minute}} {
 		p := &period{
-			facts:   facts{Kind: kindFailure, span: s, Incident: "i1", Partial: true},
+			Kind: kindFailure, span: s, Incident: "i1", Partial: true,
 			Targets: []string{"pool/a"},
 		}
 		segments = append(segments, &segment{Node: node, Periods: []*period{p}},

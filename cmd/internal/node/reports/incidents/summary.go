@@ -49,7 +49,7 @@ func (a *account) render() api.Incident {
 func (a *account) renderEffects() (list []api.IncidentEffect) {
 	phases, _ := mainPhases(a.effects, second, withMoves, maxEvents)
 	if stayed := a.stayedUp(); len(stayed) > 0 {
-		up := period{facts: facts{span: a.span, effect: effect{State: assess.StateUp}}, Services: stayed}
+		up := period{span: a.span, State: assess.StateUp, Services: stayed}
 		phases = slices.Insert(phases, 0, &phase{period: up})
 	}
 

@@ -97,7 +97,7 @@ func (t *tracker) isBooting(o *observation, p *steer.Pool, m *steer.Member) bool
 // addEndpoint adds a sighting for member i of a pool, which has failed.
 func (v *survey) addEndpoint(o *observation, p *steer.Pool, i int, f assess.Failure, removals []*window.Removal) {
 	m := &p.Members[i]
-	s := &sighting{cause: cause{Code: f.Code, Why: f.Why, Region: m.Region, Since: f.Since}}
+	s := &sighting{Code: f.Code, Why: f.Why, Region: m.Region, Since: f.Since}
 	if f.Code == assess.Unreliable {
 		pool := &o.snap.State.Pools.Ref(p.Name).Spec
 		if rate := o.snap.State.IncidentOf(pool, &pool.Endpoints[i]); rate.FailureVerdict != nil {
@@ -150,7 +150,7 @@ func (v *survey) addImpact(x *assess.Impact, booting map[string]bool) bool {
 		// A failure that probes did not find, such as an overload, has no sighting yet.
 		if f.Site.Pool == "" || f.Code == assess.Overloaded {
 			v.failed[f.Target] = cmp.Or(v.failed[f.Target], &sighting{
-				cause: cause{Code: f.Code, Why: f.Why, Region: f.Site.Region, Since: f.Since},
+				Code: f.Code, Why: f.Why, Region: f.Site.Region, Since: f.Since,
 			})
 		} else if !policy.IsEndpointID(f.Target) {
 			targets = v.inPool[f.Target]

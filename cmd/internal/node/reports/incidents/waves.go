@@ -66,7 +66,7 @@ func (a *account) waves(failures []*failure) (list []*wave) {
 		next, _ := slices.BinarySearch(outages, w.To+skew)
 		if len(list) == 0 || !joinsWave(w.span, f.Since) || ofTarget[f.target] == w ||
 			(next < len(outages) && outages[next] <= f.Since+skew) {
-			w = &wave{span: span{From: f.Since}, seenBy: map[string]bool{}}
+			w = &wave{From: f.Since, seenBy: map[string]bool{}}
 			list = append(list, w)
 		}
 

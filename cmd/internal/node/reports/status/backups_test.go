@@ -26,9 +26,9 @@ func TestPassphraseNotes(t *testing.T) {
 		replies := []rpc.Reply[rpc.StatusReply]{{}} // one is unreachable
 		for i, node := range strings.Fields(c.nodes) {
 			kind, id, _ := strings.Cut(node, "/")
-			value := rpc.StatusReply{PassphraseID: id}
-			value.Backups = &policy.BackupStatus{Passphrase: kind}
-			replies = append(replies, rpc.Reply[rpc.StatusReply]{Member: policy.Member{Node: fmt.Sprint("ns", i+1)}, Value: value})
+			value := rpc.StatusReply{PassphraseID: id,
+				Backups: &policy.BackupStatus{Passphrase: kind}}
+			replies = append(replies, rpc.Reply[rpc.StatusReply]{Node: fmt.Sprint("ns", i+1), Value: value})
 		}
 
 		s := policy.NewState()

@@ -498,7 +498,7 @@ func TestVerdictReachesCanary(t *testing.T) {
 		t.Fatal("the draft is not in use")
 	}
 
-	s, _, err = change.Apply(s, s.Index+1, change.Change{Body: change.RecordVerdicts{Edges: []policy.VerdictChange{{Verdict: policy.Verdict{Check: "p/a@web", Status: policy.Down}}}}})
+	s, _, err = change.Apply(s, s.Index+1, change.Change{Body: change.RecordVerdicts{Edges: []policy.VerdictChange{{Check: "p/a@web", Status: policy.Down}}}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ func newSituation(t *testing.T) *situation {
 		name := fmt.Sprint("ns", i)
 		s.setAddress(name, fmt.Sprintf("198.51.100.%d:53", i))
 		s.others[name] = &rpc.StatusReply{
-			MemberStatus: policy.MemberStatus{Applied: 1000, Published: policy.Position{Index: 1000}}, Leader: "ns2",
+			Applied: 1000, Published: policy.Position{Index: 1000}, Leader: "ns2",
 		}
 	}
 

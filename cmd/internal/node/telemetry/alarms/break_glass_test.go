@@ -10,7 +10,7 @@ import (
 func TestBreakGlassOutage(t *testing.T) {
 	for code, want := range map[assess.Code]int{assess.NothingWorks: 1, assess.OnLastResort: 0} {
 		var a policy.Alarms
-		AddBreakGlassOutage(&a, []*assess.Outage{{Finding: assess.Finding{Code: code, Severity: policy.SeverityCritical}}})
+		AddBreakGlassOutage(&a, []*assess.Outage{{Code: code, Severity: policy.SeverityCritical}})
 		if len(a.Critical) != want {
 			t.Errorf("%s: the alarms are %q, want %d", code, a.Critical, want)
 		}

@@ -14,13 +14,13 @@ func TestClockCertificateAndVersionAlarms(t *testing.T) {
 	end := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	member := func(node, version string) policy.MemberStatus {
 		return policy.MemberStatus{
-			Member: policy.Member{Node: node, Feature: 6}, Reachable: true, Applied: 42, Version: version, Certificate: &policy.NodeCertificate{Expires: end},
+			Node: node, Feature: 6, Reachable: true, Applied: 42, Version: version, Certificate: &policy.NodeCertificate{Expires: end},
 			Clock: &policy.ClockDifference{Difference: units.Duration(1200 * time.Microsecond), Uncertainty: units.Duration(400 * time.Microsecond)},
 		}
 	}
 
 	now := end.Add(-20 * 24 * time.Hour)
-	bare := policy.MemberStatus{Member: policy.Member{Node: "ns9", Feature: 6}, Reachable: true}
+	bare := policy.MemberStatus{Node: "ns9", Feature: 6, Reachable: true}
 	of := func(authority *policy.NodeCertificate, members ...policy.MemberStatus) policy.Alarms {
 		return ForCluster(policy.ClusterStatus{Node: "ns1", Leader: "ns1", Members: members, Authority: authority}, "", now)
 	}
@@ -58,7 +58,7 @@ func TestClockCertificateAndVersionAlarms(t *testing.T) {
 func TestMissingMemberAlarms(t *testing.T) {
 	world := func(letters string) (list []policy.MemberStatus) { // v: voter, g: unreachable voter, a: agent, s: silent agent, x: absent agent
 		for i, l := range letters {
-			m := policy.MemberStatus{Member: policy.Member{Node: string(l) + string(rune('1'+i)), Voter: l == 'v' || l == 'g', Agent: l != 'v' && l != 'g', Absent: l == 'x'}, Reachable: l == 'v' || l == 'a'}
+			m := policy.MemberStatus{Node: string(l) + string(rune('1'+i)), Voter: l == 'v' || l == 'g', Agent: l != 'v' && l != 'g', Absent: l == 'x', Reachable: l == 'v' || l == 'a'}
 			if l == 's' || l == 'x' {
 				m.LastHeard = units.Duration(time.Minute)
 			}
@@ -110,8 +110,8 @@ func TestMissingMemberAlarms(t *testing.T) {
 func TestOnlyWitnessesAreLeft(t *testing.T) {
 	for _, reachable := range []bool{true, false} {
 		c := policy.ClusterStatus{Node: "w", Leader: "w", Members: []policy.MemberStatus{
-			{Member: policy.Member{Node: "w", Witness: true}, Reachable: true},
-			{Member: policy.Member{Node: "ns1"}, Reachable: reachable},
+			{Node: "w", Witness: true, Reachable: true},
+			{Node: "ns1", Reachable: reachable},
 		}}
 
 		got := ForPresentMembers(c, time.Now()).Critical

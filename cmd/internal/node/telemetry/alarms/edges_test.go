@@ -16,7 +16,7 @@ import (
 func clusterWithEdges(voters, edges, lost int) policy.ClusterStatus {
 	c := policy.ClusterStatus{Node: "n0", Leader: "n0"}
 	for i := range voters + edges {
-		m := policy.MemberStatus{Member: policy.Member{Node: fmt.Sprint("n", i), Voter: i < voters, Edge: i >= voters}}
+		m := policy.MemberStatus{Node: fmt.Sprint("n", i), Voter: i < voters, Edge: i >= voters}
 		if m.Edge && i < voters+lost {
 			m.LastHeard = units.Duration(time.Minute)
 			m.Silent = true

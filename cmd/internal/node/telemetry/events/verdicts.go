@@ -32,7 +32,7 @@ func (log *Log) emitVerdicts(old, next *policy.State) {
 			continue
 		}
 
-		edge := policy.VerdictEvent{VerdictChange: policy.VerdictChange{Verdict: v, Was: was.Status}, Circuit: v.Circuit(), Index: next.Index, At: time.Unix(0, next.Clock).UTC()}
+		edge := policy.VerdictEvent{Verdict: v, Was: was.Status, Circuit: v.Circuit(), Index: next.Index, At: time.Unix(0, next.Clock).UTC()}
 		endpoint := find.EndpointOfCheck(id)
 		text := servers.Target(endpoint) + " is back at full weight"
 		if was.Status != v.Status {
@@ -73,7 +73,7 @@ func (log *Log) emitReliability(s *policy.State, v policy.Verdict) {
 		text = server + " is " + v.Failures.Text()
 	}
 
-	edge := policy.VerdictEvent{VerdictChange: policy.VerdictChange{Verdict: v, Was: v.Status}, Circuit: v.Circuit(), Index: s.Index, At: time.Unix(0, s.Clock).UTC()}
+	edge := policy.VerdictEvent{Verdict: v, Was: v.Status, Circuit: v.Circuit(), Index: s.Index, At: time.Unix(0, s.Clock).UTC()}
 	log.Emit(notification.Event{Type: "verdict", Index: s.Index, Object: endpoint, Data: edge, Text: text})
 }
 

@@ -174,7 +174,7 @@ func TestSharesFollowTheDemand(t *testing.T) {
 		w.state.Pools.Set(region, policy.Object[policy.Pool]{Spec: policy.Pool{Name: region, Region: region, Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("192.0.2.1")}}}})
 	}
 
-	nearest := policy.Steering{Nearest: []policy.Branch{{Steering: policy.Steering{Pool: "us"}}, {Steering: policy.Steering{Pool: "eu"}}}}
+	nearest := policy.Steering{Nearest: []policy.Branch{{Pool: "us"}, {Pool: "eu"}}}
 	w.state.Services.Set("s0.test", policy.Object[policy.Service]{Spec: policy.Service{Name: dnszone.MustName("s0.test"), Steer: nearest}})
 	w.publish(nil)
 

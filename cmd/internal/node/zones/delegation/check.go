@@ -3,6 +3,7 @@ package delegation
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -248,9 +249,7 @@ func (zc *zoneCheck) queryServers(ctx context.Context, out *dnszone.Delegation, 
 	var names []string
 	for _, p := range out.Parents {
 		names = append(names, p.NS...)
-		for name, list := range p.Glue {
-			glue[name] = list
-		}
+		maps.Copy(glue, p.Glue)
 	}
 
 	slices.Sort(names)

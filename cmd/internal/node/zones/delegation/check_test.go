@@ -9,7 +9,6 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/cmd/internal/node/base/dnsquery"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
@@ -97,7 +96,7 @@ func TestDelegation(t *testing.T) {
 		"servers that may not be asked (S-16)":    {good, []string{soa}, nil, false, dnszone.DelegationUnknown, nil},
 		"a resolver that may not be asked (S-16)": {good, []string{soa}, nil, true, dnszone.DelegationUnknown, nil},
 	} {
-		d := zoneCheck{Client: dnsquery.Client{Guard: probes.Guard{Allow: c.allow}, Port: startParentServer(t, c.referral, c.records...)}}
+		d := zoneCheck{Guard: probes.Guard{Allow: c.allow}, Port: startParentServer(t, c.referral, c.records...)}
 		var resolver netip.Addr
 		d.Resolvers = []string{"127.0.0.1:" + d.Port}
 		if c.named {
@@ -146,7 +145,7 @@ func TestDelegationToThisNode(t *testing.T) {
 		"a member's other port":   {dnsListeners([]policy.Member{{Cluster: addr, API: addr, DNS: []string{"127.0.0.1:1"}}}, nil), dnszone.DelegationUnknown},
 		"not a node of a cluster": {nil, dnszone.DelegationUnknown},
 	} {
-		d := zoneCheck{Client: dnsquery.Client{Guard: guard, Exempt: c.listeners, Port: port, Resolvers: []string{addr}}}
+		d := zoneCheck{Guard: guard, Exempt: c.listeners, Port: port, Resolvers: []string{addr}}
 		if got := d.run(t.Context(), z, netip.Addr{}); got.State != c.state || len(got.Warnings) > 0 {
 			t.Errorf("%s: run() = %+v, want state %v without warnings", what, got, c.state)
 		}

@@ -39,7 +39,7 @@ func stateWithHost(t *testing.T, nodes int) *policy.State {
 
 // resolved returns a resolver's response with some records, which are separated by commas.
 func resolved(t *testing.T, records string) *dns.Msg {
-	m := &dns.Msg{MsgHdr: dns.MsgHdr{RecursionAvailable: true}}
+	m := &dns.Msg{RecursionAvailable: true}
 	for text := range strings.SplitSeq(records, ",") {
 		rr, err := dns.NewRR(text)
 		nodetest.Must(t, err)

@@ -52,7 +52,7 @@ func severityOf(c *Checker, target policy.Member, observers ...map[string]rpc.DN
 	replies := []rpc.Reply[rpc.StatusReply]{{Member: target}}
 	replies[0].Value.Published.Index, replies[0].Value.Reachable = 1, true
 	for _, checks := range observers {
-		observer := rpc.Reply[rpc.StatusReply]{Member: policy.Member{DNSAddress: "192.0.2.1:53"}, Value: replies[0].Value}
+		observer := rpc.Reply[rpc.StatusReply]{DNSAddress: "192.0.2.1:53", Value: replies[0].Value}
 		observer.Value.DNSChecks = checks
 		replies = append(replies, observer)
 	}

@@ -189,7 +189,7 @@ func TestTLS(t *testing.T) {
 		ns.Key, ns.CertFile = peerKey, peertest.PrivateFile(t, "", string(cert))
 		ns.KeyFile = peertest.PrivateFile(t, "", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})))
 		ns.Start(peertest.Zone{Name: apex, Text: zoneText(1, 1000)})
-		r.applyAndAwait(change.PutSecret{Secret: secrets.Secret{Name: "ca", Sealed: cert}}, "")
+		r.applyAndAwait(change.PutSecret{Name: "ca", Sealed: cert}, "")
 		over := func(settings policy.PrimaryTLS) policy.SecondaryZone {
 			return policy.SecondaryZone{Primaries: []string{ns.TLSAddr}, Key: keyName, TLS: &settings}
 		}
