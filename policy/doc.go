@@ -18,9 +18,9 @@
 //   - draft.go: changes that wait for a review or a canary; name_loss.go: changes that removed many names;
 //   - access*.go: roles, scopes and credentials;
 //   - members*.go: the cluster's members, with their keys and stops; level.go: the feature level that they support;
-//   - control*.go and shared_addresses.go: drains and other overrides;
+//   - control*.go, reboot.go and shared_addresses.go: drains and other overrides; target.go and endpoint_id.go: what they name;
 //   - traffic_*.go: the logs and loads that show whether a drained server's traffic has left;
-//   - registration.go and fleet.go: servers that register themselves;
+//   - registration.go, fleet.go and machine.go: servers that register themselves;
 //   - health_*.go: checks, reports and verdicts; address_*.go: those of an endpoint's single addresses;
 //   - hostname_*.go: endpoints that are given by name;
 //   - database_*.go: the primaries of database pools;
@@ -32,7 +32,7 @@
 // # Subfolders
 //
 // From the bottom up: base has the building blocks, and model the parts of the state that this package imports. zones
-// parses and signs zones, and document the configuration. health turns probes' results into verdicts, answers decides
-// which servers a client gets, writes changes the state, and views describes it for people. All of them are as pure as this
-// package.
+// parses zones and rolls their keys, and document parses the configuration. health turns probes' results into verdicts,
+// answers decides which servers a client gets, writes changes the state, and views describes it for people. All of them
+// are as pure as this package.
 package policy

@@ -8,7 +8,8 @@
 // A probe counts only if the node was able to make it. A lasting defect of the node withdraws its vote (defects.go). A
 // shortage of CPU postpones or discards probes, and leaves opinions as they are (backlog.go and overload.go).
 //
-// The package knows nothing of Raft, the API or the DNS server, and does not count votes.
+// The package knows nothing of Raft, the API or the DNS server, and does not count votes. The settings of probes and
+// their defaults are in policy/model/monitor.
 //
 // Start reading at prober.go, schedule.go and sample.go. Each kind of probe is a function in kind_PROTOCOL.go, and
 // an entry in [Kinds].

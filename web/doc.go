@@ -13,7 +13,7 @@
 // generated routes are in the files named handler_SUBJECT.go, and
 // config_objects.go serves every kind of configuration object. The other files
 // hold middleware and what handlers share: auth.go and role_permissions.go
-// decide who may use a route, propose.go turns a request into a change, and
+// enforce a route's role, propose.go turns a request into a change, and
 // problem_responses.go maps errors to statuses. Code that needs nothing of the
 // server is in the packages under internal. DESIGN.md says how to add a route.
 package web

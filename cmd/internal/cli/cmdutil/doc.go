@@ -1,5 +1,5 @@
-// Package cmdutil holds what the commands of the meridian CLI share. It declares no command, and a helper that only one
-// package of commands needs belongs there.
+// Package cmdutil holds what the commands of the meridian CLI share. It declares no command, and has no helper that only
+// one package of commands needs.
 //
 // A command gets a [Connection] from [GlobalFlags.Connect], calls the API, reads the result with [ReadResponse] and
 // [Decode], and prints it. [CallAndPrint] does all that for a simple read, and [SendWrite] the last three for a write.
