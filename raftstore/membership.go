@@ -44,12 +44,7 @@ func (s *Store) Remove(ctx context.Context, id string) error {
 }
 
 // callMember passes a membership change to the leader.
-var callMember = peer.Call[memberChange, peer.None]{
-	Name: "raft.member",
-	Malformed: func(from string, err error) error {
-		return apierr.Errorf(apierr.Invalid, "a request from node %s to change the cluster's membership cannot be read: %v", from, err)
-	},
-}
+var callMember = peer.Call[memberChange, peer.None]{Name: "raft.member"}
 
 // proposeMembership sends a membership change to the leader, retrying until WriteTimeout. All such changes are
 // idempotent, so it can retry after an unknown outcome.

@@ -312,7 +312,7 @@ func (s *Store) forward(ctx context.Context, inst *instance, addr string, e chan
 }
 
 // callPropose passes an entry to the leader.
-var callPropose = peer.Call[proposal, policy.Outcome]{Name: "raft.propose", Malformed: peer.KeepError}
+var callPropose = peer.Call[proposal, policy.Outcome]{Name: "raft.propose"}
 
 // A proposal is an entry on its way to another node.
 type proposal struct{ change.Entry }

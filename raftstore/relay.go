@@ -14,7 +14,7 @@ import (
 //
 // On a lossy link, a follower can go without heartbeats for many seconds while the other voters still get theirs. It
 // then knows no leader, and sends its changes through one of them.
-var callRelay = peer.Call[proposal, policy.Outcome]{Name: "raft.relay", Malformed: peer.KeepError}
+var callRelay = peer.Call[proposal, policy.Outcome]{Name: "raft.relay"}
 
 // maxRelaySilence limits how long a node may use callRelay after its last contact with a leader. The node checks
 // callers' tokens against its own state, so that must be recent.

@@ -268,12 +268,7 @@ func (s *Store) StepDown(ctx context.Context, from, to string) (leader string, e
 }
 
 // callStepDown asks the leader to hand over. The request is the successor's ID, which may be empty.
-var callStepDown = peer.Call[string, peer.None]{
-	Name: "raft.step-down",
-	Malformed: func(_ string, err error) error {
-		return apierr.Errorf(apierr.Invalid, "a request to step down cannot be read: %v", err)
-	},
-}
+var callStepDown = peer.Call[string, peer.None]{Name: "raft.step-down"}
 
 // requestStepDown asks the leader in st, once, to hand over.
 func (s *Store) requestStepDown(ctx context.Context, st Status, to string) error {

@@ -19,21 +19,16 @@ type Call[In, Out any] struct{ Spec }
 
 // A Spec is the part of a [Call] that does not depend on its types.
 type Spec struct {
-	Name        string // on the wire, so it never changes
-	ForAgents   bool   // agents may make the call, and not only nodes
-	Forwardable bool   // it only reads, and its reply does not depend on the caller, so one node may make it for another
+	Name      string // on the wire, so it never changes
+	ForAgents bool   // agents may make the call, and not only nodes
+
+	// Forwardable lets one node make the call for another. The call must only read, its reply must not depend on the
+	// caller, and both of its types must travel as JSON.
+	Forwardable bool
 
 	// CheckSize returns an error if a request has too many bytes. Nil allows MaxBody.
 	CheckSize func(size int) error
-	// Malformed, if not nil, replaces the usual error for a request that cannot be decoded.
-	Malformed func(from string, err error) error
 }
-
-// Ignore is a [Spec.Malformed] with which the handler gets the request all the same.
-func Ignore(string, error) error { return nil }
-
-// KeepError is a [Spec.Malformed] with which the caller gets the decoder's own error.
-func KeepError(_ string, err error) error { return err }
 
 // Raw is a request or reply that travels as it is.
 type Raw []byte
@@ -108,7 +103,7 @@ type Registry interface {
 func Handle[In, Out any](r Registry, call Call[In, Out], serve func(ctx context.Context, from string, in In) (Out, error)) {
 	r.Register(call.Spec, func(ctx context.Context, from string, body []byte) ([]byte, error) {
 		var in In
-		if err := call.readRequest(from, body, &in); err != nil {
+		if err := call.readRequest(body, &in); err != nil {
 			return nil, err
 		}
 
@@ -121,21 +116,18 @@ func Handle[In, Out any](r Registry, call Call[In, Out], serve func(ctx context.
 }
 
 // readRequest decodes a request into the pointer in, or returns the error for its sender.
-func (s Spec) readRequest(from string, body []byte, in any) error {
+func (s Spec) readRequest(body []byte, in any) error {
 	if s.CheckSize != nil {
 		if err := s.CheckSize(len(body)); err != nil {
 			return err
 		}
 	}
 
-	switch err := decode(body, in); {
-	case err == nil:
-		return nil
-	case s.Malformed != nil:
-		return s.Malformed(from, err)
-	default:
-		return apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
+	err := decode(body, in)
+	if _, explained := errors.AsType[*apierr.Error](err); err == nil || explained {
+		return err
 	}
+	return apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 }
 
 func encode(v any) ([]byte, error) {

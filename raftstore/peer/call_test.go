@@ -53,7 +53,6 @@ func TestBadRequests(t *testing.T) {
 		}
 		return nil
 	}
-	blame := func(from string, _ error) error { return apierr.Errorf(apierr.Conflict, "%s sent it", from) }
 
 	for _, c := range []struct {
 		name       string
@@ -62,10 +61,8 @@ func TestBadRequests(t *testing.T) {
 	}{
 		{"empty", Spec{}, "", "cannot read the request"},
 		{"malformed", Spec{}, "{", "cannot read the request"},
-		{"ignored", Spec{Malformed: Ignore}, "{", ""},
-		{"reworded", Spec{Malformed: blame}, "{", "n1 sent it"},
 		{"at the limit", Spec{CheckSize: tooLarge}, "12", ""},
-		{"over the limit", Spec{CheckSize: tooLarge, Malformed: Ignore}, "123", "too large"},
+		{"over the limit", Spec{CheckSize: tooLarge}, "123", "too large"},
 	} {
 		w, served := new(wire), false
 		Handle(w, Call[int, None]{c.spec}, func(context.Context, string, int) (None, error) {
@@ -77,6 +74,23 @@ func TestBadRequests(t *testing.T) {
 		if served != (c.want == "") || served != (err == nil) || (err != nil && !strings.HasPrefix(err.Error(), c.want)) {
 			t.Errorf("%s: served = %t with the error %v, want the error %q", c.name, served, err, c.want)
 		}
+	}
+}
+
+// unsupported is a request whose decoder explains its own refusal.
+type unsupported struct{}
+
+func (*unsupported) UnmarshalBinary([]byte) error {
+	return apierr.Errorf(apierr.Unsupported, "upgrade this node")
+}
+
+// The sender of a change that the leader does not know must learn that, and not that its request was invalid.
+func TestDecoderKeepsItsRefusal(t *testing.T) {
+	w := new(wire)
+	Handle(w, Call[unsupported, None]{}, func(context.Context, string, unsupported) (None, error) { return None{}, nil })
+
+	if _, err := w.Send(t.Context(), "addr", "name", nil); apierr.KindOf(err) != apierr.Unsupported {
+		t.Errorf("got the error %v of kind %s, want %s", err, apierr.KindOf(err), apierr.Unsupported)
 	}
 }
 

@@ -292,12 +292,7 @@ func writeJoinReply(conn net.Conn, reply JoinReply, err error) {
 }
 
 // CallRejoin is the call by which a member asks to be admitted under a new ID. The handler gets its former one.
-var CallRejoin = Call[JoinRequest, JoinReply]{
-	Name: "rejoin",
-	Malformed: func(_ string, err error) error {
-		return apierr.Errorf(apierr.Invalid, "the join request cannot be read: %v", err)
-	},
-}
+var CallRejoin = Call[JoinRequest, JoinReply]{Name: "rejoin"}
 
 // Rejoin asks the node at addr to readmit this member under the ID in the request. This node's certificate proves its
 // former identity. The error is of kind apierr.NotFound if the other node does not support the call. It is safe to

@@ -13,9 +13,9 @@ import (
 
 var (
 	// callDeliveries asks the leader for each receiver's delivery status.
-	callDeliveries = peer.Call[struct{}, notification.Notifications]{Name: "notified", Malformed: peer.Ignore}
+	callDeliveries = peer.Call[struct{}, notification.Notifications]{Name: "notified"}
 	// CallProblems asks the leader for the problems that it has notified of.
-	CallProblems = peer.Call[struct{}, []notify.OpenProblem]{Name: "problems", Malformed: peer.Ignore}
+	CallProblems = peer.Call[struct{}, []notify.OpenProblem]{Name: "problems"}
 	// callTest has the leader send a test notification to the receiver that it names.
 	callTest = peer.Call[string, notification.Delivery]{Name: "notify"}
 )

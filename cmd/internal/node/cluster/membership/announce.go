@@ -141,9 +141,6 @@ var CallAnnounce = peer.Call[policy.Member, peer.None]{
 		}
 		return nil
 	},
-	Malformed: func(_ string, err error) error {
-		return apierr.Errorf(apierr.Invalid, "cannot read the member record: %v", err)
-	},
 }
 
 // memberThrottle limits each member to one action per MaintenanceInterval. The zero value is ready to use.

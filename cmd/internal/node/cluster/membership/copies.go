@@ -17,7 +17,7 @@ import (
 // stops. The peers look too, because a copy may have an outdated record, or be unable to reach the original.
 
 // CallHolder asks a node which process runs at the caller's recorded address. [Manager.HandleHolder] serves it.
-var CallHolder = peer.Call[struct{}, holder]{Name: "holder", ForAgents: true, Malformed: peer.Ignore}
+var CallHolder = peer.Call[struct{}, holder]{Name: "holder", ForAgents: true}
 
 const (
 	holderTimeout    = 2 * time.Second // for the process at the recorded address to respond
@@ -40,7 +40,7 @@ type process struct {
 }
 
 // callInstance asks a member which process it is.
-var callInstance = peer.Call[struct{}, process]{Name: "instance", Malformed: peer.Ignore}
+var callInstance = peer.Call[struct{}, process]{Name: "instance"}
 
 // ServeInstance makes a port tell other members which process it belongs to.
 func ServeInstance(port *peer.Port, instance string) {

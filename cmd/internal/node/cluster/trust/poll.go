@@ -12,7 +12,7 @@ import (
 )
 
 // CallRoster asks a node for its roster, given the digest of the caller's. [Keeper.HandleRoster] serves it.
-var CallRoster = peer.Call[string, *Roster]{Name: "roster", ForAgents: true, Malformed: peer.Ignore}
+var CallRoster = peer.Call[string, *Roster]{Name: "roster", ForAgents: true}
 
 const (
 	pollInterval = 2 * time.Second

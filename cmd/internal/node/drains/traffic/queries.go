@@ -43,7 +43,7 @@ func NewQueries(cfg QueryDeps, started time.Time) *Queries {
 
 var (
 	// callStats asks a node for its query rates.
-	callStats = peer.Call[struct{}, querystats.NodeStats]{Name: "stats", Malformed: peer.Ignore}
+	callStats = peer.Call[struct{}, querystats.NodeStats]{Name: "stats"}
 	// callSample turns a node's query sampling on or off.
 	callSample = peer.Call[querystats.SampleRequest, querystats.QuerySample]{Name: "sample"}
 	// callQueries asks a node for its sampled queries.

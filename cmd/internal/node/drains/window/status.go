@@ -304,11 +304,11 @@ var (
 	// CallWindows asks a node for its part of some TTL windows.
 	CallWindows = peer.Call[Request, []Reply]{Name: "window", Forwardable: true}
 	// CallDepartures asks a node for its departures.
-	CallDepartures = peer.Call[struct{}, []departureReply]{Name: "departures", Forwardable: true, Malformed: peer.Ignore}
+	CallDepartures = peer.Call[struct{}, []departureReply]{Name: "departures", Forwardable: true}
 	// CallLeaderPeriods asks a node when it has had a leader.
-	CallLeaderPeriods = peer.Call[struct{}, leaderPeriodsReply]{Name: "led", Forwardable: true, Malformed: peer.Ignore}
+	CallLeaderPeriods = peer.Call[struct{}, leaderPeriodsReply]{Name: "led", Forwardable: true}
 	// CallOutside asks a node for the results of its answer prober.
-	CallOutside = peer.Call[struct{}, []observedReply]{Name: "outside", Forwardable: true, Malformed: peer.Ignore}
+	CallOutside = peer.Call[struct{}, []observedReply]{Name: "outside", Forwardable: true}
 )
 
 // RegisterHandlers registers the calls by which other nodes read this node's windows and departures.

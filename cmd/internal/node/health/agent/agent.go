@@ -140,14 +140,11 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 	membership.ServeInstance(a.port, a.instance)
 	vantage.ServeProber(a.port, a.prober, a.findCheck)
 	peer.Handle(a.port, hostnames.CallResolve, a.lookups.HandleResolve)
-	peer.Handle(a.port, callStatus, a.handleStatus)
+	peer.Handle(a.port, rpc.CallStatus, a.handleStatus)
 	return a, nil
 }
 
-// callStatus is [rpc.CallStatus] as an agent serves it, which has no use for the request.
-var callStatus = peer.Call[struct{}, rpc.StatusReply]{Name: rpc.CallStatus.Name, Malformed: peer.Ignore}
-
-func (a *Agent) handleStatus(context.Context, string, struct{}) (rpc.StatusReply, error) {
+func (a *Agent) handleStatus(context.Context, string, rpc.StatusRequest) (rpc.StatusReply, error) {
 	now := time.Now()
 	st := policy.MemberStatus{Member: a.ownRecord(), Reachable: true, Version: a.opts.Version, Certificate: alarms.CertificateStatus(a.port.Identity(), now)}
 	alarms.AddCrashLoop(&st.Alarms, a.crashes)

@@ -16,7 +16,7 @@ import (
 )
 
 // callLocal is the call on the cluster port behind [Local]. The request is the caller's basicSettings.
-var callLocal = peer.Call[string, policy.ClusterStatus]{Name: "local-status", Malformed: peer.Ignore}
+var callLocal = peer.Call[string, policy.ClusterStatus]{Name: "local-status"}
 
 // Local returns the cluster's status from the node that runs on this machine, or the reason that it is not ready. It
 // authenticates with the node's own certificate, because the node may have no Unix socket.

@@ -143,7 +143,7 @@ func (i *signingInspector) nodesBehind(ctx context.Context, index uint64) []stri
 }
 
 // CallCanSign asks a node whether it can sign with the keys that it has published. The request is nil.
-var CallCanSign = peer.Call[*struct{}, bool]{Name: "can-sign", Malformed: peer.Ignore}
+var CallCanSign = peer.Call[*struct{}, bool]{Name: "can-sign"}
 
 // nodesUnable lists the nodes that have published a state but cannot sign with its keys.
 func (i *signingInspector) nodesUnable(ctx context.Context, s *policy.State) (list []string) {

@@ -45,7 +45,7 @@ type Outgoing struct {
 }
 
 // callTransfers asks a node for its reports on the secondaries of some zones.
-var callTransfers = peer.Call[[]dnszone.Name, []xfrout.Report]{Name: "transfers", Malformed: peer.KeepError}
+var callTransfers = peer.Call[[]dnszone.Name, []xfrout.Report]{Name: "transfers"}
 
 // NewOutgoing returns an Outgoing, and registers its metrics and its calls on the cluster port.
 func NewOutgoing(cfg OutgoingDeps, port *peer.Port, registry prometheus.Registerer) *Outgoing {
