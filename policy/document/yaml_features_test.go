@@ -38,6 +38,19 @@ func TestDecodeReadsOrdinaryYAML(t *testing.T) {
 	}
 }
 
+// The noncharacters that stand in for a colon and a dash are also text that a user can write.
+func TestDecodeKeepsStandIns(t *testing.T) {
+	for _, value := range []string{"a\ufdd0\ufdd1", `"a\ufdd0\uFDD1"`, `"a\U0000FDD0\U0000fdd1"`} {
+		c, err := Decode([]byte("regions: [{name: "+value+"}]"), "f")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, want := c.Regions[0].Name, "a\ufdd0\ufdd1"; got != want {
+			t.Errorf("%+q is read as %+q, want %+q", value, got, want)
+		}
+	}
+}
+
 func TestDecodeExplainsMisusedYAML(t *testing.T) {
 	for text, want := range map[string]string{
 		"regions: &a [*a]":                                   "f:1:14: alias *a is inside its own anchor",

@@ -2,6 +2,7 @@ package document
 
 import (
 	"bytes"
+	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
@@ -15,10 +16,18 @@ const (
 	hiddenDash  = "\ufdd1"
 )
 
-var unhide = strings.NewReplacer(hiddenColon, ":", hiddenDash, "-")
+var (
+	unhide        = strings.NewReplacer(hiddenColon, ":", hiddenDash, "-")
+	escapedHidden = regexp.MustCompile(`\\(?i:u(0000)?fdd[01])`)
+)
+
+// canHide reports whether a text lacks those letters. Otherwise its own could not be told from them.
+func canHide(data []byte) bool {
+	return !bytes.ContainsAny(data, hiddenColon+hiddenDash) && !escapedHidden.Match(data)
+}
 
 // forLibrary rewrites what Meridian accepts and the library does not. Lines and columns stay the same.
-func forLibrary(data []byte) []byte {
+func forLibrary(data []byte, hide bool) []byte {
 	out := make([]byte, 0, len(data))
 	inDocument := false // no directive can come here
 	for line := range bytes.Lines(data) {
@@ -30,7 +39,7 @@ func forLibrary(data []byte) []byte {
 		}
 
 		for i, c := range line {
-			last := i+1 < len(line) && (line[i+1] == ',' || line[i+1] == ']' || line[i+1] == '}')
+			last := hide && i+1 < len(line) && (line[i+1] == ',' || line[i+1] == ']' || line[i+1] == '}')
 			switch {
 			case last && c == ':' && i > 0 && strings.IndexByte(" \t\"']}", line[i-1]) < 0:
 				out = append(out, hiddenColon...)
@@ -46,8 +55,8 @@ func forLibrary(data []byte) []byte {
 }
 
 // fromLibrary undoes [forLibrary] in a tree, and resolves the empty tag "!".
-func fromLibrary(n *yaml.Node) {
-	if strings.ContainsAny(n.Value, hiddenColon+hiddenDash) {
+func fromLibrary(n *yaml.Node, hidden bool) {
+	if hidden && strings.ContainsAny(n.Value, hiddenColon+hiddenDash) {
 		n.Value = unhide.Replace(n.Value)
 	}
 	if n.Tag == "!" {
@@ -55,6 +64,6 @@ func fromLibrary(n *yaml.Node) {
 	}
 
 	for _, child := range n.Content {
-		fromLibrary(child)
+		fromLibrary(child, hidden)
 	}
 }

@@ -126,8 +126,9 @@ func parseYAML(data []byte) ([]*yaml.Node, *apierr.Problem) {
 
 // scanYAML parses a text into its YAML documents, and omits the empty ones.
 func scanYAML(data []byte) ([]*yaml.Node, *apierr.Problem) {
-	text := forLibrary(data)
-	docs, err := loadYAML(text)
+	hide := canHide(data)
+	text := forLibrary(data, hide)
+	docs, err := loadYAML(text, hide)
 	if e, ok := errors.AsType[*yaml.LoadError](err); ok {
 		return nil, syntaxProblem(firstError(e, text), data)
 	} else if err != nil {
@@ -137,7 +138,7 @@ func scanYAML(data []byte) ([]*yaml.Node, *apierr.Problem) {
 }
 
 // loadYAML is like scanYAML, for a text from [forLibrary].
-func loadYAML(text []byte) (docs []*yaml.Node, _ error) {
+func loadYAML(text []byte, hidden bool) (docs []*yaml.Node, _ error) {
 	for dec := yaml.NewDecoder(bytes.NewReader(text)); ; {
 		var doc yaml.Node
 		if err := dec.Decode(&doc); errors.Is(err, io.EOF) {
@@ -146,7 +147,7 @@ func loadYAML(text []byte) (docs []*yaml.Node, _ error) {
 			return nil, err
 		}
 
-		fromLibrary(&doc)
+		fromLibrary(&doc, hidden)
 		if root := doc.Content[0]; !isNull(root) {
 			docs = append(docs, root)
 		}
@@ -165,7 +166,7 @@ func firstError(e *yaml.LoadError, text []byte) *yaml.LoadError {
 		_, rest, _ = bytes.Cut(rest, []byte("\n"))
 	}
 
-	_, err := loadYAML(text[:len(text)-len(rest)])
+	_, err := loadYAML(text[:len(text)-len(rest)], false)
 	first, ok := errors.AsType[*yaml.LoadError](err)
 	if ok && (first.Mark.Line < e.Mark.Line || e.Message == misplacedColon) { // a colon ends what was left open before it
 		return first
