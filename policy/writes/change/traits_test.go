@@ -65,3 +65,19 @@ func TestApplyChecksDeclaredLevel(t *testing.T) {
 		}
 	}
 }
+
+// A declaration that is copied from one of these would not have its level checked.
+func TestNewKindsLackLegacyLevel(t *testing.T) {
+	var got []string
+	for name, k := range kindsByName {
+		if k.has(legacyLevel) {
+			got = append(got, name)
+		}
+	}
+
+	slices.Sort(got)
+	mustList(t, "the kinds with legacyLevel", got, // never add one
+		"batch", "catalog.approve", "certificate.finish", "config.put", "control.put", "dnssec.foreign", "dnssec.roll",
+		"dnssec.step", "dnssec.unsign", "member.put", "object.delete", "object.put", "promotions.adopt", "rekey.step",
+		"secondary.refresh", "secondary.remove", "tsig.delete", "tsig.edit", "verdict.resume", "zone.fetch", "zone.update")
+}
