@@ -98,7 +98,7 @@ func TestHouseImports(t *testing.T) {
 		}
 
 		group := groupOf(p.path())
-		if group == "." {
+		if hasGroups := group == "policy" || group == internal+"node"; group == "." || (hasGroups && group != p.path()) {
 			t.Errorf("%s is in no group; move it into one, or add a rule to groupImports", p.path())
 			continue
 		}
@@ -125,30 +125,55 @@ func TestHouseGroupsExist(t *testing.T) {
 
 // bannedImports lists further direct imports that packages must not have, with the reasons. All but the reason are
 // regular expressions for whole paths.
-var bannedImports = []struct{ packages, except, imports, why string }{
-	{`policy.*`, `.*/gen`, `net/http|os|log/slog|math/rand.*|crypto/rand`, "policy is pure: every node must come to the same result"},
-	{`policy.*`, `policy/writes/impact`, `net`, "policy opens no sockets; impact only parses hosts and ports"},
-	{`policy.*`, `policy/zones/zonefile`, `github.com/miekg/dns`, "zonefile is the only package of policy that knows miekg/dns"},
-	{`policy/writes/.*|policy/answers/(steer|edition|whatif)`, ``, module + `policy/answers/grade`, "nothing that is hashed may depend on a grade"},
-	{internal + `cli/\w+`, ``, module + internal + `cli/\w+cmd`, "the subjects of the command line share only cmdutil"},
-	{`.*`, `raftstore`, `github.com/hashicorp/raft.*`, "raftstore is the only package with hashicorp/raft"},
-	{`.*`, `web|web/.*`, `github.com/gin-gonic/.*`, "web is the only package with gin"},
+var bannedImports = []struct {
+	packages             []string
+	except, imports, why string
+}{
+	{[]string{`policy.*`}, `.*/gen`, `net/http|os|log/slog|math/rand.*|crypto/rand`, "policy is pure: every node must come to the same result"},
+	{[]string{`policy.*`}, `policy/writes/impact`, `net`, "policy opens no sockets; impact only parses hosts and ports"},
+	{[]string{`policy.*`}, `policy/zones/zonefile`, `github.com/miekg/dns`, "zonefile is the only package of policy that knows miekg/dns"},
+	{[]string{`policy/writes/.*`, `policy/answers/steer`, `policy/answers/edition`, `policy/answers/whatif`}, ``, module + `policy/answers/grade`,
+		"nothing that is hashed may depend on a grade"},
+	{[]string{internal + `cli/\w+`}, ``, module + internal + `cli/\w+cmd`, "the subjects of the command line share only cmdutil"},
+	{[]string{`.*`}, `raftstore`, `github.com/hashicorp/raft.*`, "raftstore is the only package with hashicorp/raft"},
+	{[]string{`.*`}, `web|web/.*`, `github.com/gin-gonic/.*`, "web is the only package with gin"},
 }
 
-// matches reports whether a regular expression matches the whole of s.
-func matches(expression, s string) bool {
-	return regexp.MustCompile(`^(` + expression + `)$`).MatchString(s)
+// matches reports whether one of some regular expressions matches the whole of s.
+func matches(s string, expressions ...string) bool {
+	return regexp.MustCompile(`^(` + strings.Join(expressions, "|") + `)$`).MatchString(s)
+}
+
+// A ban that names no package, as after a move, would check nothing.
+func TestHouseBansNamePackages(t *testing.T) {
+	var patterns []string
+	for _, b := range bannedImports {
+		patterns = append(patterns, b.packages...)
+		if own, ok := strings.CutPrefix(b.imports, module); ok {
+			patterns = append(patterns, own)
+		}
+	}
+	for _, b := range bannedDependencies {
+		patterns = append(patterns, b.others...)
+	}
+
+	packages := listPackages(t)
+	for _, pattern := range patterns {
+		if !slices.ContainsFunc(packages, func(p listedPackage) bool { return matches(p.path(), pattern) }) {
+			t.Errorf("no package matches %s", pattern)
+		}
+	}
 }
 
 func TestHouseBannedImports(t *testing.T) {
 	for _, p := range listPackages(t) {
 		for _, b := range bannedImports {
-			if !matches(b.packages, p.path()) || matches(b.except, p.path()) {
+			if !matches(p.path(), b.packages...) || matches(p.path(), b.except) {
 				continue
 			}
 
 			for _, i := range p.Imports {
-				if matches(b.imports, i) {
+				if matches(i, b.imports) {
 					t.Errorf("%s must not import %s: %s", p.path(), i, b.why)
 				}
 			}
@@ -159,19 +184,19 @@ func TestHouseBannedImports(t *testing.T) {
 // bannedDependencies lists packages of this module that a package must not depend on, even indirectly, with the reasons.
 var bannedDependencies = []struct {
 	pkg    string
-	others string // regular expression
+	others []string // regular expressions
 	why    string
 }{
-	{internal + "cli", internal + `node.*|policy/writes/change|policy/answers/snapshot|raftstore.*|probes|dnsserver.*|web`,
+	{internal + "cli", []string{internal + `node.*`, `policy/writes/change`, `policy/answers/snapshot`, `raftstore.*`, `probes`, `dnsserver.*`, `web`},
 		"commands know the cluster by its API alone, so that whatever they do any program can do"},
-	{"policy/writes/change", `policy/base/budget|policy/answers/snapshot|policy/views/(assess|alarm)`,
+	{"policy/writes/change", []string{`policy/base/budget`, `policy/answers/snapshot`, `policy/views/assess`, `policy/views/alarm`},
 		"whatever Apply reaches must give the same results in every later release"},
 }
 
 func TestHouseDependencies(t *testing.T) {
 	for _, b := range bannedDependencies {
 		for dep := range strings.FieldsSeq(dependencies(t, "./"+b.pkg)) {
-			if own, ok := strings.CutPrefix(dep, module); ok && matches(b.others, own) {
+			if own, ok := strings.CutPrefix(dep, module); ok && matches(own, b.others...) {
 				t.Errorf("%s must not depend on %s: %s", b.pkg, own, b.why)
 			}
 		}
