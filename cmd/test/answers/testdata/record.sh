@@ -12,6 +12,12 @@ trap 'rm -rf "$work"' EXIT
 
 git -C "$here/../../../.." archive "$1" go.mod go.sum policy | tar -x -C "$work"
 mkdir "$work/answers"
-cp "$here/../corpus_test.go" "$here/record_test.go" "$work/answers"
 cd "$work"
+
+# Up to 0.9.0, the packages of policy were in no groups.
+paths=
+[ -d policy/answers ] || paths='s|policy/answers/|policy/|'
+sed "$paths" "$here/../corpus_test.go" >answers/corpus_test.go
+sed "$paths" "$here/record_test.go" >answers/record_test.go
+
 LEVEL=$2 RECORDING=$here/$1.txt.gz go test -vet off -count 1 -run TestRecord ./answers

@@ -11,12 +11,19 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 git -C "$here/../../../../.." archive "$1" | tar -x -C "$work"
-cd "$work/policy/writes/change"
+
+# Up to 0.9.0, the packages of policy were in no groups.
+if [ -d "$work/policy/writes" ]; then
+	cd "$work/policy/writes/change"
+	cp "$here/record_test.go" .
+else
+	cd "$work/policy/change"
+	sed 's|policy/base/|policy/|' "$here/record_test.go" >record_test.go
+fi
 
 # The hook takes the method's place.
 sed 's/^func (cache \*ValidationCache) Apply(/func (cache *ValidationCache) applyUnrecorded(/' apply.go >apply.new
 mv apply.new apply.go
-cp "$here/record_test.go" .
 
 # The skipped tests replay the logs of other releases.
 PREVIOUS_LEVEL=$2 RECORDING=$here/$1.jsonl.gz go test -vet off -count 1 -short -parallel 1 \
