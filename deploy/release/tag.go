@@ -32,7 +32,7 @@ func checkTag(tag string) error {
 	first := series + ".0"
 	want, err := featureLevel("refs/tags/" + first)
 	if err != nil {
-		return fmt.Errorf("cannot read the feature level that %s must keep; check that the tag %s is pushed and fetched: %w", tag, first, err)
+		return fmt.Errorf("cannot read the feature level that %s must keep; check that the tag %s is pushed and fetched, and that the patch is on a branch from it: %w", tag, first, err)
 	}
 
 	got, err := featureLevel("HEAD")
