@@ -208,9 +208,13 @@ func TestDamagedFiles(t *testing.T) {
 		dirs, _ := filepath.Glob(filepath.Join(nd.cfg.Dir, "snapshots", "*-*-*[0-9]"))
 		return dirs
 	}
-	n := 0
-	for ; len(snaps()) < 2; n++ {
-		nd.write(fmt.Sprintf("m%d", n))
+
+	// The writes are fewer than TrailingLogs, so that the log still reaches back to the older raft snapshot.
+	for round := range 2 {
+		for i := range nd.cfg.SnapshotThreshold {
+			nd.write(fmt.Sprintf("m%d-%d", round, i))
+		}
+		eventually(t, "another raft snapshot", func() bool { return len(snaps()) > round })
 	}
 	nd.write("last")
 	nd.stop()
