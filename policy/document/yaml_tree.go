@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v4/plugin/aliasdata"
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/textfile"
@@ -134,14 +135,42 @@ func scanYAML(data []byte) ([]*yaml.Node, *apierr.Problem) {
 	} else if err != nil {
 		return nil, &apierr.Problem{Message: err.Error()}
 	}
-	return docs, nil
+	return docs, checkAnchors(docs)
+}
+
+const unquotedAnchor = `a value that starts with * or & is an alias or an anchor; put it in quotes, as in "*.example.com"`
+
+var anchorName = regexp.MustCompile(`^[\w-]+$`)
+
+// checkAnchors refuses an anchor with punctuation in its name. It is more likely the first word of a value such as
+// "&a=b c", which would lose that word.
+func checkAnchors(nodes []*yaml.Node) *apierr.Problem {
+	for _, n := range nodes {
+		if n.Anchor != "" && !anchorName.MatchString(n.Anchor) {
+			return problemAt(n, unquotedAnchor)
+		}
+		if p := checkAnchors(n.Content); p != nil {
+			return p
+		}
+	}
+	return nil
 }
 
 // loadYAML is like scanYAML, for a text from [forLibrary].
 func loadYAML(text []byte, hidden bool) (docs []*yaml.Node, _ error) {
-	for dec := yaml.NewDecoder(bytes.NewReader(text)); ; {
+	sharedAnchors, err := aliasdata.New(aliasdata.WithStream(true)) // a document may use those of an earlier one
+	if err != nil {
+		return nil, err
+	}
+
+	loader, err := yaml.NewLoader(bytes.NewReader(text), yaml.WithV3Defaults(), yaml.WithPlugin(sharedAnchors))
+	if err != nil {
+		return nil, err
+	}
+
+	for {
 		var doc yaml.Node
-		if err := dec.Decode(&doc); errors.Is(err, io.EOF) {
+		if err := loader.Load(&doc); errors.Is(err, io.EOF) {
 			return docs, nil
 		} else if err != nil {
 			return nil, err
@@ -187,10 +216,10 @@ func syntaxProblem(e *yaml.LoadError, data []byte) *apierr.Problem {
 
 	msg := e.Message
 	switch alias := unknownAnchor.FindStringSubmatch(msg); {
-	case alias != nil && !strings.HasPrefix(alias[1], "."):
+	case alias != nil && anchorName.MatchString(alias[1]):
 		return &apierr.Problem{Line: reached, Column: e.Mark.Column, Message: fmt.Sprintf("alias *%s has no anchor before it; define &%[1]s first, or put the value in quotes", alias[1])}
 	case alias != nil, strings.HasPrefix(msg, "did not find expected alphabetic or numeric character"):
-		return &apierr.Problem{Line: reached, Message: "a value that starts with * or & is an alias or an anchor; put a wildcard name in quotes, as in \"*.example.com\""}
+		return &apierr.Problem{Line: reached, Message: unquotedAnchor}
 	case strings.Contains(msg, "',' or"):
 		return &apierr.Problem{Line: begun, Message: "a bracket that opens here is not closed, or a comma is missing in it: " + msg + " by line " + strconv.Itoa(reached)}
 	case strings.HasPrefix(msg, "did not find expected key"), strings.HasPrefix(msg, "did not find expected '-'"):
@@ -201,6 +230,10 @@ func syntaxProblem(e *yaml.LoadError, data []byte) *apierr.Problem {
 		return &apierr.Problem{Line: begun, Message: msg + ": check the indentation, and put a value with \": \" in it in quotes"}
 	case strings.HasPrefix(msg, "found unexpected end of stream"):
 		return &apierr.Problem{Line: begun, Message: msg + ": a closing quote is missing"}
+	case strings.HasPrefix(msg, "found unknown escape"):
+		return &apierr.Problem{Line: reached, Column: e.Mark.Column, Message: msg + ": double the backslash, or remove it if it is before a single quote"}
+	case strings.HasPrefix(msg, "did not find expected node content"):
+		return &apierr.Problem{Line: begun, Message: msg + ": a value is missing, or this line is inside brackets and must be indented further"}
 	case strings.HasPrefix(msg, "found a comment without"):
 		return &apierr.Problem{Line: reached, Column: e.Mark.Column, Message: msg + ": put a space before the #"}
 	}
