@@ -275,7 +275,7 @@ Exits with 2 if verification fails.`,
 			var text []byte
 			var err error
 			if len(args) == 1 {
-				text, err = cmdutil.ReadFile(cmd, args[0])
+				text, err = cmdutil.ReadText(cmd, args[0])
 			} else {
 				text, err = fetchAuditExport(cmd, g)
 			}

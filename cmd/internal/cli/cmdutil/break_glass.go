@@ -41,13 +41,13 @@ func (b *BreakGlassFlags) Apply(g *GlobalFlags) error {
 		return errors.New("--break-glass needs --token-file with the path to breakglass.token in the node's data directory")
 	}
 
-	data, err := os.ReadFile(b.file)
+	text, err := ReadTextFile(b.file)
 	if err != nil {
 		return fmt.Errorf("cannot read the break-glass token: %w", err)
 	}
 
 	g.BreakGlass = true
-	g.Token = strings.TrimSpace(string(data))
+	g.Token = strings.TrimSpace(text)
 
 	// Using the socket next to the token proves that the caller is on the node. There is none for a copied token.
 	if at, err := filepath.Abs(filepath.Join(filepath.Dir(b.file), policy.SocketName)); err == nil {

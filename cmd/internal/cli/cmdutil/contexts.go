@@ -129,8 +129,8 @@ func (v SavedContext) readToken(file string) (string, error) {
 		if err := CheckTokenFileMode(v.TokenFile); err != nil {
 			return "", err
 		}
-		b, err := os.ReadFile(v.TokenFile)
-		return strings.TrimSpace(string(b)), err
+		text, err := ReadTextFile(v.TokenFile)
+		return strings.TrimSpace(text), err
 	case v.Token != "":
 		return v.Token, CheckTokenFileMode(file)
 	}

@@ -39,6 +39,15 @@ func ReadText(c *cobra.Command, file string) ([]byte, error) {
 	return textfile.Decode(data, file)
 }
 
+// ReadTextFile returns the text of a file, converted with [textfile.Decode].
+func ReadTextFile(file string) (string, error) {
+	data, err := os.ReadFile(file)
+	if err == nil {
+		data, err = textfile.Decode(data, file)
+	}
+	return string(data), err
+}
+
 // PromptHidden reads a line from the terminal without echoing it. Standard input must be a terminal.
 func PromptHidden(cmd *cobra.Command, what string) (string, error) {
 	fmt.Fprint(cmd.ErrOrStderr(), what+": ")
@@ -49,17 +58,35 @@ func PromptHidden(cmd *cobra.Command, what string) (string, error) {
 
 // ReadPassword prompts for a password twice on a terminal. Otherwise it reads the first line of standard input.
 func ReadPassword(cmd *cobra.Command, what string) (string, error) {
-	in, ok := cmd.InOrStdin().(*os.File)
-	if !ok || !term.IsTerminal(int(in.Fd())) {
-		data, err := io.ReadAll(io.LimitReader(cmd.InOrStdin(), policy.MaxPassword+2))
-		line, _, _ := strings.Cut(string(data), "\n")
-		line = strings.TrimSuffix(line, "\r")
-		if err == nil && line == "" {
-			err = errors.New("there is no password on standard input; pipe it in, or run this in a terminal")
-		}
-		return line, err
+	if IsTerminal(cmd.InOrStdin()) {
+		return promptTwice(cmd, what)
 	}
 
+	in, err := textfile.NewReader(cmd.InOrStdin())
+	if err != nil {
+		return "", fmt.Errorf("standard input: %w", err)
+	}
+
+	password, err := readPasswordLine(in)
+	if err == nil && len(password) <= policy.MaxPassword && !utf8.ValidString(password) { // a longer one may have been cut
+		return "", errors.New("the password on standard input is not UTF-8 text; convert it, or run this in a terminal")
+	}
+	return password, err
+}
+
+// readPasswordLine returns the first line of standard input, which must not be empty.
+func readPasswordLine(in io.Reader) (string, error) {
+	data, err := io.ReadAll(io.LimitReader(in, policy.MaxPassword+2))
+	line, _, _ := strings.Cut(string(data), "\n")
+	line = strings.TrimSuffix(line, "\r")
+	if err == nil && line == "" {
+		err = errors.New("there is no password on standard input; pipe it in, or run this in a terminal")
+	}
+	return line, err
+}
+
+// promptTwice reads a hidden value from the terminal, and has it repeated.
+func promptTwice(cmd *cobra.Command, what string) (string, error) {
 	var got [2]string
 	for i, prompt := range []string{what, "Repeat to confirm"} {
 		var err error

@@ -40,7 +40,12 @@ func (p *PassphraseSource) Read(cmd *cobra.Command) (string, error) {
 		}
 	case p.Prompt:
 		var err error
-		if secret, err = ReadPassword(cmd, "Backup passphrase"); err != nil {
+		if IsTerminal(cmd.InOrStdin()) {
+			secret, err = promptTwice(cmd, "Backup passphrase")
+		} else {
+			secret, err = readPasswordLine(cmd.InOrStdin()) // not decoded, like a file
+		}
+		if err != nil {
 			return "", err
 		}
 		from = "your input"
@@ -50,7 +55,7 @@ func (p *PassphraseSource) Read(cmd *cobra.Command) (string, error) {
 	case secret == "" && (p.file != "" || p.Prompt): // the backup would silently have no passphrase
 		return "", fmt.Errorf("there is no passphrase in %s", from)
 	case strings.ContainsFunc(secret, unicode.IsControl):
-		return "", fmt.Errorf("the passphrase in %s must be a single line of text", from)
+		return "", fmt.Errorf("the passphrase in %s must be a single line of text, in UTF-8 and not UTF-16", from)
 	}
 	return secret, nil
 }

@@ -11,7 +11,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -20,7 +19,6 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
-	"github.com/meridian-gtm/meridian/policy/base/textfile"
 	"github.com/meridian-gtm/meridian/policy/model/feed"
 )
 
@@ -96,14 +94,11 @@ func (p *prometheus) prepare() error {
 
 // readFlagFile returns the text in the file that a flag names, without its final line break.
 func readFlagFile(flag, path string) (string, error) {
-	data, err := os.ReadFile(path)
-	if err == nil {
-		data, err = textfile.Decode(data, path)
-	}
+	text, err := cmdutil.ReadTextFile(path)
 	if err != nil {
 		return "", fmt.Errorf("cannot read %s: %w", flag, err)
 	}
-	return strings.TrimRight(string(data), "\r\n"), nil
+	return strings.TrimRight(text, "\r\n"), nil
 }
 
 // authorize adds the headers and credentials to a request. It reads the files each time, because they may be rotated.
