@@ -10,7 +10,7 @@ info:
     **Authentication.** Send `Authorization: Bearer TOKEN` with every request.
     The first admin token is the value of `MERIDIAN_TOKEN` at bootstrap. If that is not set, the node generates a token and saves it in `dataDir/admin.token`.
     `/healthz` (the process is running) and `/readyz` (the node has its state and serves DNS) need no token. `/metrics` needs one except from loopback.
-    An operation's `x-role` is the lowest role that may normally call it.
+    An operation's `x-role` is the lowest role that may normally call it. Its other extensions are internal, and may change.
 
     **Writes** are atomic. To avoid overwriting a concurrent change, send the `ETag` that you read as `If-Match`.
     To make retries safe on any node, send an `Idempotency-Key`.
