@@ -173,6 +173,8 @@ func unquoteAdvice(n *yaml.Node, right bool) string {
 // describeNode describes a node's type and value, for a message.
 func describeNode(n *yaml.Node) string {
 	switch {
+	case n.Kind == yaml.MappingNode && len(n.Content) == 2 && n.Content[0].Kind == yaml.SequenceNode: // as YAML reads [::1]:53
+		return "an address in brackets without quotes"
 	case n.Kind == yaml.MappingNode:
 		return "a mapping"
 	case n.Kind == yaml.SequenceNode:

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"regexp"
 	"strconv"
 	"strings"
@@ -105,21 +106,34 @@ func parseFile(data []byte, file string, parser *jsonParser) (*yaml.Node, error)
 	return nil, apierr.Problems{*p}.Err("the file cannot be read")
 }
 
-// noBreakSpace often comes with text copied from web pages. YAML treats it as a letter.
-const noBreakSpace = "\u00a0"
+// hiddenCauses are mistakes that YAML's syntax errors do not name. The first group of each pattern matches the mistake.
+var hiddenCauses = []struct {
+	pattern *regexp.Regexp
+	after   int // how many lines after the error it may be
+	message string
+}{
+	{regexp.MustCompile("(\u00a0)"), math.MaxInt, "found a no-break space (U+00A0), probably pasted from a web page; replace it with a normal space"},
+	{regexp.MustCompile("^(\ufeff)"), 0, "found a byte-order mark, as where files were joined; save them as UTF-8 without one"},
+	{regexp.MustCompile(`^[^"'#]*?(\[[[:xdigit:].]*:[[:xdigit:]:.]*\]:\d)`), 0, `an IPv6 address in brackets needs quotes, as in "[::1]:53"`},
+}
 
-// parseYAML is like scanYAML, but blames a syntax error on a no-break space if there is one near or after it.
+// parseYAML is like scanYAML, but blames a syntax error on one of hiddenCauses if it is near.
 func parseYAML(data []byte) ([]*yaml.Node, *apierr.Problem) {
 	docs, p := scanYAML(data)
-	if p == nil || p.Line == 0 || !bytes.Contains(data, []byte(noBreakSpace)) {
+	if p == nil || p.Line == 0 {
 		return docs, p
 	}
 
-	i := -1
-	for line := range bytes.Lines(data) {
-		i++
-		if before, _, ok := bytes.Cut(line, []byte(noBreakSpace)); ok && i+2 >= p.Line {
-			return nil, &apierr.Problem{Line: i + 1, Column: 1 + utf8.RuneCount(before), Message: "found a no-break space (U+00A0), probably pasted from a web page; replace it with a normal space"}
+	for _, cause := range hiddenCauses {
+		n := 0
+		for line := range bytes.Lines(data) {
+			n++
+			if n < p.Line-1 || n-p.Line > cause.after {
+				continue
+			}
+			if at := cause.pattern.FindSubmatchIndex(line); at != nil {
+				return nil, &apierr.Problem{Line: n, Column: 1 + utf8.RuneCount(line[:at[2]]), Message: cause.message}
+			}
 		}
 	}
 	return docs, p
