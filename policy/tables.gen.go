@@ -46,9 +46,7 @@ func (t *CertificateTable) Since(was *CertificateTable) ([]string, bool) {
 func (t *CertificateTable) Touched(was *CertificateTable) []string {
 	return cowtree.Touched(&t.Tree, &was.Tree)
 }
-func (t *CertificateTable) All(f func(string, Certificate) bool) {
-	cowtree.Ascend(&t.Tree, "", f)
-}
+func (t *CertificateTable) All(f func(string, Certificate) bool) { cowtree.Ascend(&t.Tree, "", f) }
 func (t *CertificateTable) Ascend(k string, f func(string, Certificate) bool) {
 	cowtree.Ascend(&t.Tree, k, f)
 }
