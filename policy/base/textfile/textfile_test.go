@@ -2,8 +2,11 @@ package textfile
 
 import (
 	"bytes"
+	"errors"
+	"io"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"unicode/utf16"
 )
 
@@ -49,6 +52,20 @@ func TestDecode(t *testing.T) {
 	} {
 		if got, err := Decode([]byte(in), "f"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Decode(%.20q) = %.20q, %v; want the error %q", in, got, err, want)
+		}
+	}
+}
+
+// An upload that breaks off must not look like a shorter file, even while NewReader is still checking its start.
+func TestReadErrorIsKept(t *testing.T) {
+	broken := errors.New("connection reset")
+	for _, start := range []string{"", "a", "a\n", "\xff\xfea", strings.Repeat("a\n", 5000)} {
+		r, err := NewReader(io.MultiReader(strings.NewReader(start), iotest.ErrReader(broken)))
+		if err == nil {
+			_, err = io.ReadAll(r)
+		}
+		if !errors.Is(err, broken) {
+			t.Errorf("after %.10q: got the error %v, want %v", start, err, broken)
 		}
 	}
 }
