@@ -177,7 +177,7 @@ func (m *machine) completeSettings() error {
 		return nil
 	}
 
-	all, err := host.ReachableAddresses()
+	all, err := host.InterfaceAddresses()
 	if err != nil {
 		return fmt.Errorf("cannot list this machine's addresses: %v; pass --address", err)
 	}

@@ -194,7 +194,7 @@ func parseAddresses(text string) (list []string) {
 
 // ownAddress returns the address of this machine, if it has one that is clearly the best.
 func ownAddress() (string, error) {
-	all, err := host.ReachableAddresses()
+	all, err := host.InterfaceAddresses()
 	if err != nil {
 		return "", fmt.Errorf("cannot list this machine's addresses: %w", err)
 	}

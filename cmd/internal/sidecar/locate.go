@@ -53,7 +53,7 @@ func Greet(ctx context.Context, cfg Config) (Greeting, error) {
 // FindServer returns the name by which the cluster knows this machine: one of its addresses, its host name, or behind
 // NAT the address at which the node sees it.
 func (g Greeting) FindServer(ctx context.Context) (string, error) {
-	own, err := host.ReachableAddresses()
+	own, err := host.InterfaceAddresses()
 	if err != nil {
 		return "", fmt.Errorf("cannot list this machine's addresses: %w", err)
 	}

@@ -119,6 +119,6 @@ func (s *Sidecar) survey(ctx context.Context, sites api.ServerSites) webserver.S
 // isLocal reports whether text is an address of this machine.
 func isLocal(text string) bool {
 	addr, _ := netip.ParseAddr(text)
-	own, _ := host.ReachableAddresses() // without them, it counts as remote
+	own, _ := host.InterfaceAddresses() // without them, it counts as remote
 	return addr.IsLoopback() || slices.ContainsFunc(own, func(a host.Address) bool { return a.IP == addr })
 }

@@ -1,5 +1,5 @@
-// Package dnsclient sends one DNS query to one server, over UDP with a fallback to TCP. It neither chooses servers nor
-// interprets responses. Start with [Client.Exchange].
+// Package dnsclient sends one DNS query to one server, over UDP with a fallback to TCP. It also knows at which address
+// a member's DNS server is queried, but interprets no responses. Start with [Client.Exchange] and [AddressOf].
 package dnsclient
 
 import (

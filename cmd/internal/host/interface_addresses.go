@@ -28,8 +28,9 @@ func IsPublic(a netip.Addr) bool {
 	return a.IsGlobalUnicast() && !policy.IsPrivateAddress(a)
 }
 
-// ReachableAddresses returns the addresses of the interfaces that are up.
-func ReachableAddresses() ([]Address, error) {
+// InterfaceAddresses returns the addresses of the interfaces that are up. It fails in the sandbox of a node, which
+// must use [Addresses].
+func InterfaceAddresses() ([]Address, error) {
 	devices, err := net.Interfaces()
 	if err != nil {
 		return nil, err
