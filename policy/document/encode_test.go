@@ -12,6 +12,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/textfile"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/location"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
@@ -324,15 +325,22 @@ func FuzzDecode(f *testing.F) {
 
 	f.Add(js)
 	for _, s := range []string{"{}", "regions: [&a {name: x}, *a]", "a: |\n  b\n", "? - a\n", "--- !x\n...\n", "regions:\n\t- a", "\ufeffregions: []", "services: [{names: [a, \"*\\032.\"], steer: {to: {}, failover: [{to: {pool: p}}]}}]",
-		"pools: [{name: \"\\0\", endpoints: [{address: \"fe80::1%e\\n\", labels: {\"\": \"\\N\"}}]}]", "monitors: [{interval: -1.5h, tcp: {port: -0}}]", "regions: [{place: {lat: -0, lon: 5e-324}}]"} {
+		"pools: [{name: \"\\0\", endpoints: [{address: \"fe80::1%e\\n\", labels: {\"\": \"\\N\"}}]}]", "monitors: [{interval: -1.5h, tcp: {port: -0}}]", "regions: [{place: {lat: -0, lon: 5e-324}}]",
+		"\xfe\xff\x20\x29\x00a", "regions: [{name: a:, azs: [-]}]"} {
 		f.Add([]byte(s))
 	}
 
 	f.Fuzz(func(t *testing.T, data []byte) {
 		c, err := Decode(data, "f")
 		if err != nil {
+			text, _ := textfile.Decode(data, "") // if that fails, the problem has no line
+			lines := 1
+			for _, end := range []string{"\n", "\r", "\u0085", "\u2028", "\u2029"} {
+				lines += bytes.Count(text, []byte(end))
+			}
+
 			for _, p := range problemsOf(err) {
-				if p.Message == "" || p.Line < 0 || p.Line > strings.Count(string(data), "\n")+strings.Count(string(data), "\r")+strings.Count(string(data), "\u0085")+strings.Count(string(data), "\u2028")+strings.Count(string(data), "\u2029")+1 {
+				if p.Message == "" || p.Line < 0 || p.Line > lines {
 					t.Errorf("problem = %+v, want a message and a line within the input", p)
 				}
 			}
