@@ -140,10 +140,20 @@ const (
 	JobTokens = 20 // the audit log counts short-lived tokens as one writer, and the state remembers the names of former tokens
 
 	RekeyTokens = 20 // the admin token of a rekey belongs to no person
+
+	// Level 21 has a name for each of its subjects.
+	SafeDefaults    = 21 // confirm, maxFailureRate, lastResort and ttl have new defaults
+	LiveTransfers   = 21 // every transfer follows failovers and drains
+	IPv4First       = 21 // IPv6 moves no IPv4 client, unless a service sets families
+	ProvenAddresses = 21 // a further address is served only once it has passed a probe
+	Unsteered       = 21 // no edit leaves an ordinary address record at a service's name
+	HashedNames     = 21 // a zone that is newly signed gets NSEC3
+	NarrowGrants    = 21 // a new TSIG grant without types leaves out NS, SOA and DS
+	UserAgents      = 21 // HTTP monitors can set the User-Agent
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
-const Latest = Machines
+const Latest = SafeDefaults
 
 // PreviousRelease is the release before this version, and Previous is its level. This version runs beside no member with
 // a lower one. It still applies every lower level, because stored data can have any.
