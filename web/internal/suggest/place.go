@@ -95,7 +95,7 @@ func (b *builder) placeSite(s *site, needed bool, otherwise string) *location.Pl
 }
 
 // guessPlace returns the place given for a site, or else that of its name or its addresses. If a text has several
-// meanings, the addresses choose among them.
+// meanings, the addresses choose among them. They also overrule a name that is an airport code.
 func (b *builder) guessPlace(s *site) guess {
 	located := b.locate(s.endpoints)
 	meanings, by, fallback := placesNamed(s.region), "its name", located
@@ -116,6 +116,12 @@ func (b *builder) guessPlace(s *site) guess {
 	}
 
 	g := meanings[0]
+	if located.place != nil && s.givenPlace == "" && g.place.IATA != "" { // as in aus, can or ind, it may stand for a country
+		b.warn("region %s is placed near %s by %s, although its name is also the airport code of %s; check the region's place",
+			s.region, cityNear(located.place), located.source, cityNear(g.place))
+		return located
+	}
+
 	if located.place != nil {
 		b.warn("region %s is placed near %s by %s, but %s seems to be near %s; check the region's place",
 			s.region, cityNear(g.place), by, located.source, cityNear(located.place))
