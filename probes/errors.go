@@ -40,6 +40,9 @@ func explainError(err error, t *Target) failure {
 	if f.cause == monitor.CauseTLS {
 		f = t.adviseTLS(f)
 	}
+	if f.cause == monitor.CauseTimeout {
+		f.text += t.adviseStalledHandshake()
+	}
 	if t.mayLackTLS(f) {
 		f.text = adviseDisablingTLS(f.text)
 	}

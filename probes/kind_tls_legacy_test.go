@@ -1,17 +1,22 @@
 package probes
 
 import (
+	"bufio"
 	"crypto/rand"
 	"crypto/rsa"
+	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"fmt"
+	"io"
 	"math/big"
+	"net"
 	"net/netip"
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 	"github.com/meridian-gtm/meridian/policy/model/secrets"
 	"github.com/meridian-gtm/meridian/probes/peertest"
@@ -92,4 +97,29 @@ func TestRenegotiation(t *testing.T) {
 			}
 		})
 	}
+}
+
+// peekedConn is a connection that is read through a buffer.
+type peekedConn struct {
+	net.Conn
+	buffer *bufio.Reader
+}
+
+func (c peekedConn) Read(b []byte) (int, error) { return c.buffer.Read(b) }
+
+func TestFirewallStallsLongClientHello(t *testing.T) {
+	cert, _ := newIdentity(t)
+	at := serveTCP(t, func(c net.Conn) {
+		r := bufio.NewReader(c)
+		if header, err := r.Peek(5); err == nil && int(header[3])<<8|int(header[4]) <= 1400 {
+			_ = tls.Server(peekedConn{c, r}, &tls.Config{Certificates: []tls.Certificate{cert}}).Handshake()
+		}
+		_, _ = io.Copy(io.Discard, r)
+	})
+
+	stalled := monitor.Monitor{TLS: &monitor.TLSCheck{Insecure: true}, Timeout: units.Duration(500 * time.Millisecond)}
+	wantErrorContaining(t, probeOnce(t, newTarget(t, at, stalled)), "in the TLS handshake", "legacyTLS: true")
+
+	legacy := monitor.Monitor{TLS: &monitor.TLSCheck{Insecure: true, LegacyTLS: true}}
+	wantOK(t, probeOnce(t, newTarget(t, at, legacy)))
 }

@@ -75,6 +75,8 @@ func commonNameOnly(c *x509.Certificate) bool {
 // allowLegacy extends cfg for legacyTLS. RC4 and 3DES stay off.
 func (t *Target) allowLegacy(cfg *tls.Config) {
 	cfg.MinVersion, cfg.Renegotiation = tls.VersionTLS10, tls.RenegotiateOnceAsClient
+	// With a post-quantum key, the ClientHello needs two packets, which some firewalls stall.
+	cfg.CurvePreferences = []tls.CurveID{tls.X25519, tls.CurveP256, tls.CurveP384, tls.CurveP521}
 	if t.clientCert != nil {
 		// Under TLS 1.3, a server that wants the certificate only for some paths needs post-handshake
 		// authentication, which crypto/tls lacks.
@@ -121,6 +123,17 @@ func (t *Target) adviseTLS(f failure) failure {
 	}
 
 	return f
+}
+
+// adviseStalledHandshake returns what to add to the message of a timeout, if that came before the server's certificate.
+func (t *Target) adviseStalledHandshake() string {
+	switch {
+	case t.stage != helloSent || t.Trace == nil || t.Trace.TLS == 0:
+		return ""
+	case t.Check.Monitor.LegacyTLS():
+		return " in the TLS handshake"
+	}
+	return " in the TLS handshake; if other clients work, set legacyTLS: true for a shorter ClientHello"
 }
 
 // invalidReason says why a chain of certificates is not valid. The library's own texts may quote the certificate.

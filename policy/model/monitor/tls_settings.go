@@ -63,6 +63,7 @@ func (t TLSTrust) rejectWithoutTLS(at, advice string, p *apierr.Problems) {
 // TLSCompat holds the settings for servers that a current TLS client rejects.
 type TLSCompat struct {
 	// LegacyTLS allows TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	// It also leaves out the post-quantum key exchange.
 	LegacyTLS bool `json:"legacyTLS,omitempty"`
 }
 

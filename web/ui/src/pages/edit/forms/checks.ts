@@ -25,7 +25,7 @@ const legacyTLS: FieldSpec = {
   key: 'legacyTLS',
   label: 'Allow old TLS servers',
   type: 'flag',
-  help: 'Also accepts TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates that have only a common name',
+  help: 'Also accepts TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates that have only a common name. It shortens the handshake too, for firewalls that stall a long one.',
 }
 const trust = [secret('ca', 'CA certificates'), secret('clientCertificate', 'Client certificate and key'), legacyTLS]
 const insecure: FieldSpec = { key: 'insecure', label: 'Skip certificate verification', type: 'flag' }
