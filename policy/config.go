@@ -89,7 +89,11 @@ func (c *Config) validate(level int, p *apierr.Problems) {
 		c.Providers[i].validate(fmt.Sprintf("/providers/%d", i), c.Regions, p)
 	}
 	for i := range c.Monitors {
-		c.Monitors[i].Validate(fmt.Sprintf("/monitors/%d", i), p)
+		at := fmt.Sprintf("/monitors/%d", i)
+		c.Monitors[i].Validate(at, p)
+		if level < feature.UserAgents {
+			c.Monitors[i].RejectUserAgent(at, p)
+		}
 	}
 
 	for i := range c.Pools {

@@ -25,6 +25,7 @@ const (
 	maxBodyBytes   = 64 << 10 // body checks see only this much
 )
 
+// userAgent ends the User-Agent of every probe, so that readers of access logs can tell probes from clients.
 const userAgent = "meridian-probe/1 (+health check)"
 
 // probeHTTP makes an HTTP request without TLS.
@@ -207,7 +208,7 @@ func (t *Target) newRequest(h hop, c *monitor.HTTPCheck) (*http.Request, error) 
 	}
 
 	for name, value := range c.RequestHeaders {
-		req.Header.Set(name, value)
+		setHeader(req, name, value)
 	}
 
 	for name, ref := range c.SecretHeaders {
@@ -215,7 +216,7 @@ func (t *Target) newRequest(h hop, c *monitor.HTTPCheck) (*http.Request, error) 
 		if err != nil {
 			return nil, err
 		}
-		req.Header.Set(name, value)
+		setHeader(req, name, value)
 	}
 
 	if h.method == http.MethodPost {
@@ -231,6 +232,14 @@ func (t *Target) newRequest(h hop, c *monitor.HTTPCheck) (*http.Request, error) 
 		req.Header.Set("Authorization", value)
 	}
 	return req, nil
+}
+
+// setHeader sets one of a monitor's request headers.
+func setHeader(req *http.Request, name, value string) {
+	if strings.EqualFold(name, "User-Agent") {
+		value = strings.TrimSpace(strings.TrimSpace(value) + " " + userAgent)
+	}
+	req.Header.Set(name, value)
 }
 
 // hasExpectedStatus reports whether the monitor accepts the response's status code.

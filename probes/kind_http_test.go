@@ -81,6 +81,15 @@ func TestHTTPRequest(t *testing.T) {
 	if r := probe(monitor.HTTPCheck{SecretHeaders: map[string]secrets.Ref{"X-Api-Key": {Secret: "key"}}}, ""); r.Header.Get("X-Api-Key") != "Bearer value-of-key" {
 		t.Errorf("secret header %q", r.Header.Get("X-Api-Key"))
 	}
+	for want, c := range map[string]monitor.HTTPCheck{
+		"Mozilla/5.0 " + userAgent:         {RequestHeaders: map[string]string{"user-agent": "Mozilla/5.0"}},
+		"Bearer value-of-key " + userAgent: {SecretHeaders: map[string]secrets.Ref{"User-Agent": {Secret: "key"}}},
+		userAgent:                          {RequestHeaders: map[string]string{"User-Agent": ""}},
+	} {
+		if got := probe(c, "").UserAgent(); got != want {
+			t.Errorf("User-Agent = %q, want %q", got, want)
+		}
+	}
 	if r := probe(monitor.HTTPCheck{Path: "//elsewhere.example/x"}, ""); r.RequestURI != "//elsewhere.example/x" || r.Host != at {
 		t.Errorf("a path with two slashes went to %s of %s", r.RequestURI, r.Host)
 	}

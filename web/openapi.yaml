@@ -5387,7 +5387,8 @@ components:
           additionalProperties: {type: string, maxLength: 1024}
           description: |-
             Request headers, which every viewer can read.
-            You cannot set Host, Authorization, Cookie or User-Agent, nor headers that manage the connection or give access to cloud metadata services.
+            Meridian's own User-Agent is appended to one that you set.
+            You cannot set Host, Authorization or Cookie, nor headers that manage the connection or give access to cloud metadata services.
             After a redirect, they go only to the original scheme, host and port.
         secretHeaders:
           type: object
@@ -5414,6 +5415,7 @@ components:
           type: boolean
           description: |-
             For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
             Servers that offer only DHE, RC4 or 3DES cannot be probed.
             With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
         roles:
@@ -5478,6 +5480,7 @@ components:
           type: boolean
           description: |-
             For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
             Servers that offer only DHE, RC4 or 3DES cannot be probed.
             With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
       examples: [{"port": 443, "sni": "{service}", "minDaysLeft": 7}]
@@ -5527,6 +5530,7 @@ components:
           type: boolean
           description: |-
             For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
             Servers that offer only DHE, RC4 or 3DES cannot be probed.
             With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
       examples: [{"port": 50051, "service": "shop.v1.Cart"}]
@@ -5592,6 +5596,7 @@ components:
           type: boolean
           description: |-
             For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
             Servers that offer only DHE, RC4 or 3DES cannot be probed.
             With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
       examples: [{"user": "probe", "password": {"secret": "db"}, "role": "primary"}]
@@ -5632,6 +5637,7 @@ components:
           type: boolean
           description: |-
             For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
             Servers that offer only DHE, RC4 or 3DES cannot be probed.
             With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
         sentinels: {$ref: '#/components/schemas/Sentinels', description: The Sentinels that decide between servers that both claim to be the primary. You must also set `role`.}
@@ -5677,6 +5683,7 @@ components:
           type: boolean
           description: |-
             For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
             Servers that offer only DHE, RC4 or 3DES cannot be probed.
             With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
         query: {type: string, maxLength: 4096, description: 'A SELECT statement that must succeed. The default query reads only `system.local`, which also works on a server that is cut off from its ring.'}
@@ -5719,6 +5726,7 @@ components:
           type: boolean
           description: |-
             For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
             Servers that offer only DHE, RC4 or 3DES cannot be probed.
             With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
       examples: [{"tls": "disable", "maxLag": "30s"}]

@@ -1318,6 +1318,7 @@ type CassandraCheck struct {
 	Consistency CassandraCheckConsistency `json:"consistency,omitempty,omitzero"`
 
 	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
 	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
 	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
@@ -2389,6 +2390,7 @@ type DatabaseCheck struct {
 	Database string `json:"database,omitempty,omitzero"`
 
 	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
 	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
 	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
@@ -4625,6 +4627,7 @@ type GRPCCheck struct {
 	Insecure bool `json:"insecure,omitempty,omitzero"`
 
 	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
 	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
 	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
@@ -4720,6 +4723,7 @@ type HTTPCheck struct {
 	Insecure bool `json:"insecure,omitempty,omitzero"`
 
 	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
 	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
 	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
@@ -4742,7 +4746,8 @@ type HTTPCheck struct {
 	RequestBody string `json:"requestBody,omitempty,omitzero"`
 
 	// RequestHeaders Request headers, which every viewer can read.
-	// You cannot set Host, Authorization, Cookie or User-Agent, nor headers that manage the connection or give access to cloud metadata services.
+	// Meridian's own User-Agent is appended to one that you set.
+	// You cannot set Host, Authorization or Cookie, nor headers that manage the connection or give access to cloud metadata services.
 	// After a redirect, they go only to the original scheme, host and port.
 	RequestHeaders map[string]string `json:"requestHeaders,omitempty,omitzero"`
 
@@ -5635,6 +5640,7 @@ type MongoDBCheck struct {
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
 	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
 	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
 	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
@@ -7382,6 +7388,7 @@ type RedisCheck struct {
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
 	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
 	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
 	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
@@ -10046,6 +10053,7 @@ type TLSCheck struct {
 	Insecure bool `json:"insecure,omitempty,omitzero"`
 
 	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// It leaves out the post-quantum key exchange, whose long ClientHello some firewalls stall.
 	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
 	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`

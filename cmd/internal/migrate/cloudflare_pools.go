@@ -230,8 +230,6 @@ func (c *cloudflareImporter) httpCheck(from *cfMonitor, o cfOrigin) *monitor.HTT
 				web.Host = cmp.Or(value, web.Host)
 			case credentialHeader.MatchString(name):
 				c.noteSkipped(from.at, `monitor %s: the header %s may be a credential, so it was not copied; if probes need it, put it in a secret and refer to it in the monitor's "authorization" or "secretHeaders" field`, from.ID, name)
-			case strings.EqualFold(name, "User-Agent"):
-				c.note(from.at, "monitor %s: the custom User-Agent header is not imported, because Meridian's probes send their own User-Agent", from.ID)
 			default:
 				if web.RequestHeaders == nil {
 					web.RequestHeaders = map[string]string{}

@@ -51,6 +51,9 @@ func (p *pdnsImporter) urlMonitor(text string, options *luaExpr) (m monitor.Moni
 	if match := options.keys["stringmatch"].text; match != "" {
 		c.Body = &monitor.BodyCheck{Contains: match}
 	}
+	if agent := options.keys["useragent"].text; agent != "" {
+		c.RequestHeaders = map[string]string{"User-Agent": agent}
+	}
 	if u.User != nil {
 		p.noteSkipped(p.record.at, `%s: the credentials in the URL are skipped; put them in a secret and refer to it in the monitor's "authorization" field`, p.record.owner)
 	}
@@ -124,7 +127,7 @@ func (p *pdnsImporter) noteUnusedOptions(options *luaExpr) {
 
 	for _, k := range slices.Sorted(maps.Keys(options.keys)) {
 		switch v := options.keys[k]; k {
-		case "selector", "backupSelector", "stringmatch":
+		case "selector", "backupSelector", "stringmatch", "useragent":
 			if v.kind != 's' {
 				p.noteSkipped(at, "%s: the option %s must be a string", owner, k)
 			}
@@ -132,8 +135,6 @@ func (p *pdnsImporter) noteUnusedOptions(options *luaExpr) {
 			if n := atoiOr(v.text, 0); n < 1 {
 				p.noteSkipped(at, "%s: the option %s must be a positive integer, not %q", owner, k, v.text)
 			}
-		case "useragent":
-			p.note(at, "%s: Meridian's probes send their own User-Agent, not %q", owner, v.text)
 		default:
 			p.noteSkipped(at, "%s: the option %s is not supported", owner, k)
 		}

@@ -121,7 +121,6 @@ var forbiddenHeaders = []struct{ name, why string }{
 	{"te", "no trailers are read"},
 	{"trailer", "no trailers are sent"},
 	{"expect", "the body is sent at once"},
-	{"user-agent", "targets must be able to identify the prober"},
 	{"metadata", "it gives access to cloud metadata services"},
 	{"metadata-", "it gives access to cloud metadata services"},
 	{"x-google-metadata-", "it gives access to cloud metadata services"},

@@ -14,9 +14,9 @@ func objectLevel(s *policy.State, b Body) (level int) {
 	var draft policy.Draft
 	switch b := b.(type) {
 	case PutConfig:
-		return b.Config.Feature()
+		return documentLevel(&b.Config)
 	case PutObject:
-		return b.Config.Feature()
+		return documentLevel(&b.Config)
 	case PutControl:
 		return b.level()
 	case PutEndpoint:
@@ -40,6 +40,17 @@ func objectLevel(s *policy.State, b Body) (level int) {
 		return objectLevel(s, body)
 	}
 	return 0
+}
+
+// documentLevel is like [policy.Config.Feature], but also covers the settings that lower levels refuse as invalid.
+func documentLevel(c *policy.Config) int {
+	level := c.Feature()
+	for i := range c.Monitors {
+		if c.Monitors[i].SetsUserAgent() {
+			level = max(level, feature.UserAgents)
+		}
+	}
+	return level
 }
 
 // CheckFeatureLevel returns an error if the body needs a feature level that the cluster has not enabled. An older node that finds

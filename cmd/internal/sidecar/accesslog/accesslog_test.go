@@ -30,6 +30,13 @@ var lines = map[string]string{
 	`{"downstream_remote_address":"91.10.3.77:4000","path":"/a?b","user_agent":null}`:                   "91.10.3.77 /a false",
 	`{"remote_addr":"91.10.3.77","request":"GET /healthz HTTP/1.1","http_user_agent":"` + agent + `"}`:  "91.10.3.77 /healthz true",
 
+	// A monitor with a User-Agent of its own.
+	fmt.Sprintf(nginx, "91.10.3.77", "/a", "Mozilla/5.0 "+agent):                   "91.10.3.77 /a true",
+	fmt.Sprintf(haproxy, "91.10.3.77", "Mozilla/5.0 "+agent, "/a"):                 "91.10.3.77 /a true",
+	fmt.Sprintf(envoy, "/a", "91.10.3.77", "Mozilla/5.0 "+agent):                   "91.10.3.77 /a true",
+	`{"remote_addr":"91.10.3.77","uri":"/a","user_agent":"Mozilla ` + agent + `"}`: "91.10.3.77 /a true",
+	fmt.Sprintf(nginx, "91.10.3.77", "/a", "not-"+agent):                           "91.10.3.77 /a false",
+
 	// Prefixes and envelopes.
 	`Jan  5 10:00:00 web1 nginx: {"remote_addr":"91.10.3.77","uri":"/a"}`:                         "91.10.3.77 /a false",
 	`2026-01-05T10:00:00.1Z stdout F {"remote_addr":"91.10.3.77","uri":"/a"}`:                     "91.10.3.77 /a false",

@@ -45,7 +45,7 @@ func parseObject(fields map[string]any) (Request, error) {
 		status := firstStatus(fields)
 		return Request{
 			Client: behindProxy(parseClient(client), forwarded), Path: parsePath(path),
-			Probe:  strings.HasPrefix(firstText(fields, agentKeys), probeAgent),
+			Probe:  hasProbeAgent(`"` + firstText(fields, agentKeys)),
 			Status: parseStatus(status), Unanswered: objectUnanswered(fields, status),
 		}, nil
 	}

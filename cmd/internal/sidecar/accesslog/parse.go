@@ -9,8 +9,13 @@ import (
 	"strings"
 )
 
-// probeAgent begins the User-Agent of Meridian's health checks.
+// probeAgent begins a word in the User-Agent of Meridian's health checks. A monitor can put other words before it.
 const probeAgent = "meridian-probe/"
+
+// hasProbeAgent reports whether a word in some quoted fields begins with probeAgent.
+func hasProbeAgent(fields string) bool {
+	return strings.Contains(fields, `"`+probeAgent) || strings.Contains(fields, " "+probeAgent)
+}
 
 // Request is what a line of an access log says about one request, or about one connection in a log of TCP.
 type Request struct {
@@ -93,7 +98,7 @@ func Parse(line string) (Request, error) {
 	}
 
 	if m := envoyLine.FindStringSubmatch(line); m != nil {
-		r := Request{Path: parsePath(m[1]), Probe: strings.Contains(m[3], `"`+probeAgent), Status: parseStatus(m[2]), Unanswered: m[2] == "0"}
+		r := Request{Path: parsePath(m[1]), Probe: hasProbeAgent(m[3]), Status: parseStatus(m[2]), Unanswered: m[2] == "0"}
 		if from := envoyClient.FindStringSubmatch(m[3]); from != nil {
 			flags, _, _ := strings.Cut(m[3], " ")
 			r.Client = cmp.Or(parseClient(from[2]), parseClient(from[3]))
@@ -110,7 +115,7 @@ func Parse(line string) (Request, error) {
 
 // parseCommon reads the parts of a line in the common log format: the client, the request line and the rest.
 func parseCommon(client, request, rest string) Request {
-	r := Request{Client: parseClient(client), Path: parsePath(request), Probe: strings.Contains(rest, `"`+probeAgent), Status: parseStatus(rest)}
+	r := Request{Client: parseClient(client), Path: parsePath(request), Probe: hasProbeAgent(rest), Status: parseStatus(rest)}
 	if forwarded := nginxForwarded.FindStringSubmatch(rest); forwarded != nil {
 		r.Client = behindProxy(r.Client, forwarded[1])
 	}
