@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/jsonform"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/base/units"
@@ -17,9 +18,9 @@ type Service struct {
 	Name       dnszone.Name   `json:"name,omitempty"`
 	Names      []dnszone.Name `json:"names,omitempty"`
 	Owner      *string        `json:"owner,omitempty"` // who manages it; see OwnerName
-	TTL        *TTL           `json:"ttl,omitempty"`   // default 60
+	TTL        *TTL           `json:"ttl,omitempty"`   // default DefaultTTL
 	Steer      Steering       `json:"steer"`
-	LastResort *LastResort    `json:"lastResort,omitempty"` // of the whole tree; default all
+	LastResort *LastResort    `json:"lastResort,omitempty"` // of the whole tree; default responsive
 	Families   string         `json:"families,omitempty"`   // "together" (default) or "independent"
 	Sticky     *Sticky        `json:"sticky,omitempty"`     // keeps a client on one endpoint; by default each query draws at random
 	Answers    int            `json:"answers,omitempty"`    // endpoints in one answer; 1 to MaxAnswers, default 1
@@ -30,7 +31,10 @@ type Service struct {
 func (s *Service) FamiliesTogether() bool { return s.Families != "independent" }
 
 // DefaultTTL is the TTL of a service that sets none, in seconds (A-12).
-const DefaultTTL = 60
+const DefaultTTL = 30
+
+// legacyTTL is the default below feature.SafeDefaults.
+const legacyTTL = 60
 
 // Owners returns the names that the service steers.
 func (s *Service) Owners() []dnszone.Name {
@@ -48,12 +52,26 @@ func (s *Service) ID() string {
 	return ""
 }
 
-// TTLRange returns the service's maximum and minimum TTL, or the default.
-func (s *Service) TTLRange() TTL {
-	if s.TTL == nil {
-		return TTL{DefaultTTL, DefaultTTL}
+// TTLRange returns the service's maximum and minimum TTL, or the default at a feature level.
+func (s *Service) TTLRange(level int) TTL {
+	switch {
+	case s.TTL != nil:
+		return *s.TTL
+	case level < feature.SafeDefaults:
+		return TTL{legacyTTL, legacyTTL}
 	}
-	return *s.TTL
+	return TTL{DefaultTTL, DefaultTTL}
+}
+
+// FixedTTL reports whether the service's TTL is a single value and not a range.
+func (s *Service) FixedTTL() bool { return s.TTL == nil || s.TTL.Fixed() }
+
+// LastResortAt returns the service's last resort, or the default at a feature level. nil means [ResortAll].
+func (s *Service) LastResortAt(level int) *LastResort {
+	if s.LastResort != nil || level < feature.SafeDefaults {
+		return s.LastResort
+	}
+	return &LastResort{Mode: ResortResponsive}
 }
 
 // ServicesByPool returns the sorted IDs of the services that use each pool.

@@ -191,7 +191,7 @@ func (c Control) NextPhase(now int64, ahead units.Duration) (next Phase, over bo
 func (s *State) TTLLeadTime() units.Duration {
 	var most units.Seconds
 	for _, o := range s.Services.Refs {
-		if t := o.Spec.TTLRange(); !t.Fixed() {
+		if t := o.Spec.TTLRange(s.Feature); !t.Fixed() {
 			most = max(most, t.Max)
 		}
 	}

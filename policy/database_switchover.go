@@ -219,7 +219,7 @@ func (s *State) requiresPrimary(pool *Pool, e *Endpoint) bool {
 func (s *State) longestTTLs() map[string]units.Seconds {
 	most := map[string]units.Seconds{}
 	for _, o := range s.Services.All {
-		if t := o.Spec.TTLRange(); !t.Fixed() {
+		if t := o.Spec.TTLRange(s.Feature); !t.Fixed() {
 			for pool := range s.PoolsOf(&o.Spec) {
 				most[pool] = max(most[pool], t.Max)
 			}

@@ -89,6 +89,14 @@ func CheckID(pool *Pool, e *Endpoint, monitorName string) string {
 	return pool.Name + "/" + e.Name + "@" + monitorName
 }
 
+// Monitor returns the named monitor with the defaults of the state's feature level, or nil.
+func (s *State) Monitor(name string) *monitor.Monitor {
+	if o := s.Monitors.Ref(name); o != nil {
+		return new(o.Spec.AtLevel(s.Feature))
+	}
+	return nil
+}
+
 // Checks returns the checks of all endpoints, sorted by ID. Callers can cache the list until ConfigRevision changes.
 func (s *State) Checks() []Check {
 	var pools []*Pool
@@ -114,7 +122,7 @@ func (s *State) Checks() []Check {
 
 	monitors := map[string]*preparedMonitor{} // their checks share the settings that these point to
 	for name, o := range s.Monitors.Refs {
-		monitors[name] = prepareMonitor(o.Spec)
+		monitors[name] = prepareMonitor(o.Spec.AtLevel(s.Feature))
 	}
 
 	list := slices.Grow([]Check(nil), len(pools))
@@ -166,8 +174,8 @@ type preparedMonitor struct {
 	fingerprint string
 }
 
+// prepareMonitor prepares m, which must have its defaults.
 func prepareMonitor(m monitor.Monitor) *preparedMonitor {
-	m = m.WithDefaults()
 	return &preparedMonitor{m, m.Fingerprint()}
 }
 
@@ -177,7 +185,7 @@ type preparedMonitors map[int]*preparedMonitor
 // get returns a monitor of c, and prepares it on its first use.
 func (p preparedMonitors) get(c *Config, at int) *preparedMonitor {
 	if p[at] == nil {
-		p[at] = prepareMonitor(c.Monitors[at])
+		p[at] = prepareMonitor(c.Monitors[at].WithFixedDefaults())
 	}
 	return p[at]
 }
@@ -249,7 +257,7 @@ func (s *State) poolsProbing(hosts map[string]bool) (pools []Pool) {
 
 	all := false // a monitor itself names one of the hosts
 	for _, m := range s.Monitors.Refs {
-		check := newCheck(new(Pool), new(Endpoint), prepareMonitor(m.Spec), "")
+		check := newCheck(new(Pool), new(Endpoint), prepareMonitor(m.Spec.WithFixedDefaults()), "")
 		all = all || slices.ContainsFunc(check.publicHosts(), func(host string) bool { return hosts[host] })
 	}
 

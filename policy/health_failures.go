@@ -145,8 +145,8 @@ func (s *State) IncidentOf(pool *Pool, e *Endpoint) (worst Incident) {
 		}
 
 		found := Incident{FailureVerdict: v.Failures, Check: v.Check, Monitor: name}
-		if m := s.Monitors.Ref(name); m != nil {
-			found.Avoided, found.Writers = m.Spec.AvoidsUnreliable(), m.Spec.SelectsWriter()
+		if m := s.Monitor(name); m != nil {
+			found.Avoided, found.Writers = m.AvoidsUnreliable(), m.SelectsWriter()
 		}
 		if found.graverThan(worst) {
 			worst = found

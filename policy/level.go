@@ -152,7 +152,7 @@ func (c *Config) usesSteeringLevel() bool {
 
 	for i := range c.Services {
 		s := &c.Services[i]
-		if !s.TTLRange().Fixed() || s.Sticky != nil || s.Answers != 0 || s.LastResort.usesSteeringLevel() || s.Steer.usesSteeringLevel() {
+		if !s.FixedTTL() || s.Sticky != nil || s.Answers != 0 || s.LastResort.usesSteeringLevel() || s.Steer.usesSteeringLevel() {
 			return true
 		}
 	}

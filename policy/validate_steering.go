@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/location"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 	"github.com/meridian-gtm/meridian/policy/model/validate"
@@ -124,7 +125,7 @@ func (v *treeValidator) validateService(at string, s *Service) {
 		seen[n] = true
 	}
 
-	switch ttl := s.TTLRange(); {
+	switch ttl := s.TTLRange(feature.Latest); {
 	case ttl.Max > 86400:
 		p.Add(at+"/ttl", "a TTL of %d s would keep clients on a failed region for over a day; the limit is 86400", ttl.Max)
 	case !ttl.Fixed() && ttl.Min == 0:

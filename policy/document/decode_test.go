@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/location"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
@@ -314,8 +315,8 @@ func TestDecodeReadsDurationsInEitherForm(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := c.Monitors[0]
-	if m.Interval != units.Duration(30*time.Second) || m.Timeout != units.Duration(2*time.Second) || m.Ramp != units.Duration(90*time.Second) || c.Services[0].TTLRange().Max != 120 {
-		t.Errorf("got %+v, TTL %d", m, c.Services[0].TTLRange().Max)
+	if m.Interval != units.Duration(30*time.Second) || m.Timeout != units.Duration(2*time.Second) || m.Ramp != units.Duration(90*time.Second) || c.Services[0].TTLRange(feature.Latest).Max != 120 {
+		t.Errorf("got %+v, TTL %d", m, c.Services[0].TTLRange(feature.Latest).Max)
 	}
 }
 

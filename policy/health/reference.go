@@ -26,7 +26,7 @@ func Standbys(s *policy.State) (list []policy.Check) {
 			}
 
 			seen[[2]string{c.Host, monitor.Name}] = true
-			c.Service, c.Monitor = id, monitor.WithDefaults()
+			c.Service, c.Monitor = id, monitor.AtLevel(s.Feature)
 			if t := monitor.Target; t != nil && t.Port != 0 {
 				c.Port = t.Port
 			}

@@ -81,7 +81,7 @@ func representativeChecks(s *policy.State, vantages []Vantage) (checks []policy.
 				}
 				seen[[2]string{name, region}] = true
 				if m := s.Monitors.Ref(name); m != nil {
-					checks = append(checks, policy.Check{Region: region, Monitor: m.Spec.WithDefaults()})
+					checks = append(checks, policy.Check{Region: region, Monitor: m.Spec.AtLevel(s.Feature)})
 				}
 			}
 		}

@@ -195,7 +195,9 @@ func describeObject(ctx context.Context, conn *cmdutil.Connection, object string
 		return nil, err
 	}
 
-	d.Detection = detectionTimeOf(&cfg, object, d.Health)
+	if kind == "monitor" {
+		d.Detection = detectionTimeOf(&cfg, cmdutil.FetchLevel(ctx, conn), name, d.Health)
+	}
 	if err := d.loadControls(ctx, conn, &cfg, covered); err != nil {
 		return nil, err
 	}

@@ -23,15 +23,15 @@ type detectionTime struct {
 	RoundTrips units.Duration `json:"roundTrips,omitempty"`
 }
 
-// detectionTimeOf returns the detection time of object, or nil unless it is a monitor that probes. endpoints must hold
-// only that monitor's checks.
-func detectionTimeOf(cfg *policy.Config, object string, endpoints []api.EndpointHealth) *detectionTime {
-	i := slices.IndexFunc(cfg.Monitors, func(m monitor.Monitor) bool { return object == "monitor/"+m.Name })
+// detectionTimeOf returns the detection time of the named monitor at a feature level, or nil if it sends no probes.
+// endpoints must hold only that monitor's checks.
+func detectionTimeOf(cfg *policy.Config, level int, name string, endpoints []api.EndpointHealth) *detectionTime {
+	i := slices.IndexFunc(cfg.Monitors, func(m monitor.Monitor) bool { return m.Name == name })
 	if i < 0 || cfg.Monitors[i].Signal != nil {
 		return nil
 	}
 
-	m := cfg.Monitors[i].WithDefaults()
+	m := cfg.Monitors[i].AtLevel(level)
 	d := &detectionTime{AtMost: m.DetectionTime(1), RoundTrips: m.MaxRoundTripCredit()}
 	vantages := 1
 	for _, h := range endpoints {
@@ -50,15 +50,16 @@ func detectionTimeOf(cfg *policy.Config, object string, endpoints []api.Endpoint
 	if d.Expected == 0 {
 		d.Expected = d.AtMost
 	}
-	if whole := regionDetectionTime(checksOf(cfg), &m, vantages); whole > d.AtMost {
+	if whole := regionDetectionTime(checksOf(cfg, level), &m, vantages); whole > d.AtMost {
 		d.WholeRegion = whole
 	}
 	return d
 }
 
-// checksOf returns the checks of a configuration.
-func checksOf(cfg *policy.Config) []policy.Check {
+// checksOf returns the checks of a configuration at a feature level.
+func checksOf(cfg *policy.Config, level int) []policy.Check {
 	s := policy.NewState()
+	s.Feature = level
 	for _, m := range cfg.Monitors {
 		s.Monitors.Set(m.Name, policy.Object[monitor.Monitor]{Spec: m})
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
@@ -31,7 +32,7 @@ func TestDetectionTimeAllowsForTheLimits(t *testing.T) {
 		}
 
 		var text strings.Builder
-		d := detectionTimeOf(&cfg, "monitor/m", nil)
+		d := detectionTimeOf(&cfg, feature.Latest, "m", nil)
 		d.print(&text)
 		if time.Duration(d.WholeRegion) != c.want || strings.Contains(text.String(), "whole region") != (c.want > 0) {
 			t.Errorf("case %+v: detection times %+v, want %v for a whole region, printed unless it is 0:\n%s",

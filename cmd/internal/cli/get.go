@@ -30,12 +30,16 @@ type resourceKind struct {
 	// heading and rows define the table. A single object is printed as a list of one.
 	heading         []string
 	defaultLastCell string // the last column is omitted if every row has this value
-	rows            func(items []json.RawMessage) ([][]string, error)
+	rows            rowsFunc
+	rowsAt          func(level int) rowsFunc                         // replaces rows if they show a default that depends on the feature level
 	detail          func(w io.Writer, body []byte) error             // prints more about a single object, after its row
 	footer          func(w io.Writer, items []json.RawMessage) error // prints notes after the table of a list
 	health          healthColumn                                     // adds the column HEALTH; may be nil
 	minWidth        int                                              // the table is not cut to less
 }
+
+// A rowsFunc returns the rows of a table of items.
+type rowsFunc = func(items []json.RawMessage) ([][]string, error)
 
 func getCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	names := []string{"config", "records", "latency"}
@@ -270,6 +274,10 @@ func (k resourceKind) fetchAndPrint(
 			return err
 		}
 		items = list.Items
+	}
+
+	if k.rowsAt != nil {
+		k.rows = k.rowsAt(cmdutil.FetchLevel(cmd.Context(), conn))
 	}
 
 	rows, err := k.rows(items)

@@ -77,13 +77,15 @@ var objectColumns = map[string]resourceKind{
 	},
 	"services": {
 		heading: []string{"NAME", "TTL", "STEERING"},
-		rows: rowPerItem(func(s policy.Service) []string {
-			name := cmdutil.WithUnicodeName(s.ID())
-			if n := len(s.Owners()) - 1; n > 0 {
-				name += fmt.Sprintf(" +%d", n)
-			}
-			return []string{name, ttlText(s.TTLRange()), serviceSteeringText(&s)}
-		}),
+		rowsAt: func(level int) rowsFunc {
+			return rowPerItem(func(s policy.Service) []string {
+				name := cmdutil.WithUnicodeName(s.ID())
+				if n := len(s.Owners()) - 1; n > 0 {
+					name += fmt.Sprintf(" +%d", n)
+				}
+				return []string{name, ttlText(s.TTLRange(level)), serviceSteeringText(&s)}
+			})
+		},
 		health: serviceHealth,
 	},
 	"providers": {

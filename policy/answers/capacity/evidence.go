@@ -40,7 +40,7 @@ func (m *Model) noteDepartures(u *unit) {
 	var ttl int64
 	for _, target := range u.services {
 		spec := &m.before.state.Services.Ref(strings.TrimPrefix(target, "service/")).Spec
-		ttl = max(ttl, int64(spec.TTLRange().Max)*int64(time.Second))
+		ttl = max(ttl, int64(spec.TTLRange(m.before.state.Feature).Max)*int64(time.Second))
 	}
 
 	for class, shares := range u.former {

@@ -66,7 +66,7 @@ func (e *evaluator) rrsets(svc *policy.Service, followHealth, ignoreFences bool)
 
 	tree.PerFamily = e.state.Feature < feature.Failover
 	tree.LegacyIPv6 = e.state.Feature < feature.IPv6Answers
-	class, ttl := unlocatedClass(tree, ignoreFences), uint32(svc.TTLRange().Max)
+	class, ttl := unlocatedClass(tree, ignoreFences), uint32(svc.TTLRange(e.state.Feature).Max)
 	var alias dnszone.Name
 	for kind := range policy.AnswerKinds {
 		if !tree.Serves[kind] && !(kind.IsAddress() && e.state.AnyEndpoint(svc.OutsideService(), (*policy.Endpoint).Flattens)) {

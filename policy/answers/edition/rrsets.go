@@ -50,7 +50,7 @@ func (e *evaluator) loadable(svc *policy.Service, sets []dnszone.RRset, followHe
 	}
 
 	if !slices.ContainsFunc(sets, hasData) {
-		sets = append(sets, dnszone.RRset{Type: typeHINFO, TTL: uint32(svc.TTLRange().Max), Data: [][]byte{[]byte(placeholderData)}})
+		sets = append(sets, dnszone.RRset{Type: typeHINFO, TTL: uint32(svc.TTLRange(e.state.Feature).Max), Data: [][]byte{[]byte(placeholderData)}})
 	}
 	return sets
 }

@@ -31,7 +31,7 @@ func (s *Snapshot) Chases() (list []health.Chase) {
 		}
 
 		seen[svc.Common] = true
-		ttl := units.Duration(svc.Spec().TTLRange().Max) * units.Duration(time.Second)
+		ttl := units.Duration(svc.Spec().TTLRange(s.State.Feature).Max) * units.Duration(time.Second)
 		for _, members := range chases {
 			var ids []string
 			for _, m := range members {

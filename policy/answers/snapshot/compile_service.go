@@ -25,7 +25,7 @@ func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *po
 		return old, nil
 	}
 
-	key := serviceKeyOf(&o.Spec)
+	key := serviceKeyOf(&o.Spec, s.State.Feature)
 	shares := !s.hasOwnControls[id] && !s.hasAutomationRule(&o.Spec) && o.Spec.Inside == nil
 	if like := s.interned[key]; like != nil && shares {
 		return like.cloneAs(id, o), nil
@@ -52,7 +52,7 @@ func (s *Snapshot) compileSide(prev *Snapshot, id string, o *policy.Object[polic
 		return nil, err
 	}
 
-	ttl := o.Spec.TTLRange()
+	ttl := o.Spec.TTLRange(s.State.Feature)
 	svc := &Service{ID: id, Common: new(atomic.Value), TTL: uint32(ttl.Max), minTTL: uint32(ttl.Min), spec: o, tree: tree.Bare(), outcomes: &noOutcomes, classifier: s.classifierFor(prev, tree)}
 	if o.Spec.Sticky != nil {
 		k := o.Spec.Sticky.WithDefaults()
@@ -149,7 +149,7 @@ func (s *Snapshot) fullTree(svc *Service) *steer.Tree {
 
 // rebuildTree builds the tree of a service that has been compiled before, with the same templates and pool names.
 func (s *Snapshot) rebuildTree(svc *Service, pool func(name string) *steer.Pool) *steer.Tree {
-	tree, err := steer.Build(svc.Spec(), pool, s.State.Template)
+	tree, err := steer.Build(svc.Spec(), s.State.Feature, pool, s.State.Template)
 	if err != nil {
 		panic("snapshot: a compiled service cannot be built again: " + err.Error())
 	}

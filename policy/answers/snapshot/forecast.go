@@ -115,7 +115,7 @@ func (c *Comparison) model(after *capacity.World, loads capacity.Loads) *capacit
 		clients := tables.clients(c, blends[id], was, now)
 		clients.Volume = volumes[id]
 		if now != nil && !c.before.hasAutomationRule(was.Spec()) && !c.after.hasAutomationRule(now.Spec()) {
-			clients.Key = unitKey{serviceKeyOf(was.Spec()), serviceKeyOf(now.Spec())}
+			clients.Key = unitKey{serviceKeyOf(was.Spec(), c.before.State.Feature), serviceKeyOf(now.Spec(), c.after.State.Feature)}
 		}
 		return clients
 	})
@@ -237,10 +237,10 @@ func (c *Comparison) CoarseWeights() []policy.ClientWeights {
 			layouts[svc.classifier] = map[serviceKey]string{}
 		}
 
-		layout, ok := layouts[svc.classifier][serviceKeyOf(svc.Spec())]
+		layout, ok := layouts[svc.classifier][serviceKeyOf(svc.Spec(), c.before.State.Feature)]
 		if !ok {
 			layout = capacity.Layout(c.before.fullTree(svc))
-			layouts[svc.classifier][serviceKeyOf(svc.Spec())] = layout
+			layouts[svc.classifier][serviceKeyOf(svc.Spec(), c.before.State.Feature)] = layout
 		}
 		if _, ok := byLayout[layout]; !ok {
 			byLayout[layout] = coarse("layout/"+layout, layout, blend{parts: []blendPart{{origin{source: capacity.Population}, 1}}}, svc, least)

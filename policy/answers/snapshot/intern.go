@@ -18,8 +18,8 @@ type serviceKey struct {
 	answers   int
 }
 
-func serviceKeyOf(svc *policy.Service) serviceKey {
-	key := serviceKey{steering: svc.SteeringID(), ttl: svc.TTLRange(), families: svc.Families, answers: svc.Answers, hasSticky: svc.Sticky != nil}
+func serviceKeyOf(svc *policy.Service, level int) serviceKey {
+	key := serviceKey{steering: svc.SteeringID(), ttl: svc.TTLRange(level), families: svc.Families, answers: svc.Answers, hasSticky: svc.Sticky != nil}
 	if key.hasSticky {
 		key.sticky = svc.Sticky.WithDefaults()
 	}

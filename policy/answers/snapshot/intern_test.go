@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // TestServiceKeyCoversAllFields checks that services that differ in any field except their names get different keys.
 func TestServiceKeyCoversAllFields(t *testing.T) {
 	var svc policy.Service
-	plain := serviceKeyOf(&svc)
+	plain := serviceKeyOf(&svc, feature.Latest)
 	v := reflect.ValueOf(&svc).Elem()
 	for i := range v.NumField() {
 		f, name := v.Field(i), v.Type().Field(i).Name
@@ -29,7 +30,7 @@ func TestServiceKeyCoversAllFields(t *testing.T) {
 			f.Set(reflect.New(f.Type().Elem()))
 		}
 
-		if serviceKeyOf(&svc) == plain {
+		if serviceKeyOf(&svc, feature.Latest) == plain {
 			t.Errorf("services with another %s pass for the same", name)
 		}
 		f.SetZero()

@@ -99,7 +99,7 @@ func rechecked(before, after *policy.State, was, is *policy.Pool, old, e *policy
 	}
 
 	v := before.Verdicts.Ref(policy.CheckID(was, old, name))
-	return a.Rev != b.Rev && mayJudgeOtherwise(a.Spec.WithDefaults(), b.Spec.WithDefaults(), v)
+	return a.Rev != b.Rev && mayJudgeOtherwise(a.Spec.AtLevel(after.Feature), b.Spec.AtLevel(after.Feature), v)
 }
 
 // mayJudgeOtherwise reports whether replacing the monitor a with b may change a verdict, which may be nil. Both monitors

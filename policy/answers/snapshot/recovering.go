@@ -46,7 +46,7 @@ func (s *Snapshot) fullyServed(pool string) map[string]bool {
 	for _, i := range s.dependentsOf([]int32{index}) {
 		svc := s.Services.At(i)
 		if !s.hasOwnControls[svc.ID] {
-			key := serviceKeyOf(svc.Spec())
+			key := serviceKeyOf(svc.Spec(), s.State.Feature)
 			if seen[key] {
 				continue
 			}

@@ -132,7 +132,7 @@ func (s *Snapshot) Spill(pools []string) (spill Spill) {
 		done := func() bool {
 			return spill.Served && !slices.ContainsFunc(svc.Pools(), func(p *steer.Pool) bool { return !found[p.Name] && !slices.Contains(pools, p.Name) })
 		}
-		key := serviceKeyOf(svc.Spec())
+		key := serviceKeyOf(svc.Spec(), s.State.Feature)
 		if done() || (seen[key] && !s.hasOwnControls[svc.ID]) {
 			continue
 		}

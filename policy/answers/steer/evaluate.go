@@ -16,7 +16,7 @@ const (
 	Available   Tier = iota + 1 // available and not drained, with every minAvailable met
 	Unjudged                    // the same, including endpoints that await their first verdict
 	BelowMin                    // available and not drained, ignoring minAvailable
-	LastResort                  // down but not drained: lastResort applies, by default serving all as if healthy
+	LastResort                  // down but not drained: lastResort applies
 	Drained                     // drained but not down, since nothing else exists
 	DrainedDown                 // drained and down, all served as if healthy
 	Nothing                     // no endpoint has this kind of answer for the client
@@ -77,7 +77,7 @@ type Result struct {
 	Tier   Tier
 	// Together is true if the answers were restricted to regions that have both families.
 	Together bool
-	// Resort is the lastResort of the root branch if it applied, or "" for the default of serving all as if healthy.
+	// Resort is the lastResort of the root branch if it applied, or "" if all are served as if healthy for want of one.
 	Resort string
 	// Need is the minimum time until a verdict that the result depends on can change, or 0 if none can.
 	Need units.Duration

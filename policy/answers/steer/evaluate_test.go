@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/geo"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/location"
 )
 
@@ -383,7 +384,7 @@ func TestUndrained(t *testing.T) {
 
 func TestBuildErrors(t *testing.T) {
 	for want, s := range map[string]policy.Steering{`no pool "gone"`: failover(pool("gone")), "without a kind": failover(policy.Branch{})} {
-		if _, err := Build(&policy.Service{Steer: s}, func(string) *Pool { return nil }, nil); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Build(&policy.Service{Steer: s}, feature.Latest, func(string) *Pool { return nil }, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}

@@ -36,16 +36,16 @@ func failuresOf(s *policy.State, h *policy.Health, monitors []string, need int) 
 	legacy := s.Feature < feature.ServerRates
 	var list []Failures
 	for i, id := range h.Checks {
-		v, m := s.Verdicts.Ref(id), s.Monitors.Ref(monitors[i])
+		v, m := s.Verdicts.Ref(id), s.Monitor(monitors[i])
 		switch {
 		case v == nil || m == nil:
 		case v.Status != policy.Up && (legacy || !keepsRate(v, h)):
-		case m.Spec.Signal != nil:
+		case m.Signal != nil:
 			need--
 		case v.Failures != nil:
 			f := v.Failures
 			one := Failures{Measured: true, Impaired: f.Impaired(), Settled: f.Settled, Rate: f.Rate, Regained: f.Ramp, Since: f.Began}
-			one.Avoided = one.Impaired && m.Spec.AvoidsUnreliable()
+			one.Avoided = one.Impaired && m.AvoidsUnreliable()
 			if !legacy {
 				one.wholePool, one.past = f.Pool, f.Recovering()
 			}

@@ -182,7 +182,7 @@ func (w *world) tree(t interface{ Fatalf(string, ...any) }, s policy.Steering) *
 
 func (w *world) treeOf(t interface{ Fatalf(string, ...any) }, svc *policy.Service) *Tree {
 	pools := map[string]*Pool{}
-	tree, err := Build(svc, func(name string) *Pool {
+	tree, err := Build(svc, w.s.Feature, func(name string) *Pool {
 		o, ok := w.s.Pools.Get(name)
 		if !ok {
 			return nil

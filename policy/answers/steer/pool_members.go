@@ -270,7 +270,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 		remarks.Failures = failuresOf(s, &h, names, need)
 		for _, name := range names {
 			if o := s.Monitors.Ref(name); o != nil {
-				m.Need = sooner(m.Need, minVerdictTime(o.Spec.WithDefaults(), h.Status))
+				m.Need = sooner(m.Need, minVerdictTime(o.Spec.AtLevel(s.Feature), h.Status))
 				m.Unfit = m.Unfit || o.Spec.RequiresPrimary()
 				if m.Ramp < 100 {
 					remarks.probeSkew = max(remarks.probeSkew, 2*o.Spec.WithDefaults().Interval)

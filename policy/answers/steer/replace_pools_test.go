@@ -25,7 +25,7 @@ func TestWithPoolsEqualsBuild(t *testing.T) {
 			pools[i], byName[p.Name] = p, p
 		}
 
-		want, err := Build(svc, func(name string) *Pool { return byName[name] }, w.s.Template)
+		want, err := Build(svc, w.s.Feature, func(name string) *Pool { return byName[name] }, w.s.Template)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -92,7 +92,7 @@ type builder struct {
 // NewTree returns a service's tree in a state, ready to be evaluated. It is [Build] with the state's templates, followed by
 // [Tree.ApplySafetyRules].
 func NewTree(s *policy.State, svc *policy.Service, pools func(name string) *Pool) (*Tree, error) {
-	t, err := Build(svc, pools, s.Template)
+	t, err := Build(svc, s.Feature, pools, s.Template)
 	if err != nil {
 		return nil, err
 	}
@@ -102,8 +102,8 @@ func NewTree(s *policy.State, svc *policy.Service, pools func(name string) *Pool
 }
 
 // Build compiles a service's steering tree for outside sources; for the inside, pass [policy.Service.InsideService].
-// pools and templates look up resolved pools and template trees by name.
-func Build(s *policy.Service, pools func(name string) *Pool, templates func(name string) *policy.Steering) (*Tree, error) {
+// level selects the defaults, and pools and templates look up resolved pools and template trees by name.
+func Build(s *policy.Service, level int, pools func(name string) *Pool, templates func(name string) *policy.Steering) (*Tree, error) {
 	if s.InsideOnly() {
 		return &Tree{Root: &Node{Kind: policy.BranchFailover, Min: 1, ordered: -1}}, nil
 	}
@@ -117,7 +117,7 @@ func Build(s *policy.Service, pools func(name string) *Pool, templates func(name
 
 	t.Root = root
 	if root.Resort == nil {
-		if root.Resort, err = b.resort(s.LastResort, "", 1); err != nil {
+		if root.Resort, err = b.resort(s.LastResortAt(level), "", 1); err != nil {
 			return nil, err
 		}
 	}

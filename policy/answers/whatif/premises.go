@@ -169,8 +169,8 @@ func (p *Premises) WorstStatuses() map[string]policy.Status {
 func rateMonitor(s *policy.State, pool *policy.Pool, e *policy.Endpoint) (found *monitor.Monitor) {
 	names, _ := pool.MonitorsOf(e).Names()
 	for _, name := range names {
-		if o := s.Monitors.Ref(name); o != nil && o.Spec.Signal == nil && (found == nil || o.Spec.AvoidsUnreliable()) {
-			found = &o.Spec
+		if m := s.Monitor(name); m != nil && m.Signal == nil && (found == nil || m.AvoidsUnreliable()) {
+			found = m
 		}
 	}
 	return found

@@ -13,7 +13,7 @@ const minConfirm = units.Duration(10 * time.Millisecond)
 // validateConfirm checks Confirm. m must have its defaults.
 func (m *Monitor) validateConfirm(at string, p *apierr.Problems) {
 	if m.Signal == nil && m.Confirm != 0 && (m.Confirm < minConfirm || m.Confirm > m.Interval) {
-		p.Add(at+"/confirm", "the key \"confirm\" must be between %v and the interval of %v, not %v; omit it to wait a whole interval after each failure", minConfirm, m.Interval, m.Confirm)
+		p.Add(at+"/confirm", "the key \"confirm\" must be between %v and the interval of %v, not %v; write off to wait a whole interval after each failure", minConfirm, m.Interval, m.Confirm)
 	}
 }
 

@@ -5,8 +5,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/units"
 )
 
-// DefaultFailureLimit is the share of failed probes above which a monitor without maxFailureRate finds a target
-// unreliable.
+// DefaultFailureLimit is the default of maxFailureRate. Where that is off, a target above it still counts as
+// unreliable, but keeps its clients.
 const DefaultFailureLimit units.Percent = 20
 
 // FailureLimit returns the share of failed probes above which the monitor finds a target unreliable.
@@ -18,7 +18,7 @@ func (m *Monitor) FailureLimit() units.Percent {
 }
 
 // AvoidsUnreliable reports whether clients leave the targets that the monitor finds unreliable. They never do under a
-// monitor that selects the one server that takes writes.
+// monitor that selects the one server that takes writes. m must have its defaults.
 func (m *Monitor) AvoidsUnreliable() bool {
 	return m.MaxFailureRate != nil && !m.SelectsWriter()
 }
@@ -32,6 +32,6 @@ func (m *Monitor) validateFailureRate(at string, p *apierr.Problems) {
 		p.Add(at+"/maxFailureRate", `a signal monitor sends no probes, so it has no failure rate; remove the key "maxFailureRate"`)
 	case rate == nil:
 	case *rate < 1 || *rate > 90:
-		p.Add(at+"/maxFailureRate", `the key "maxFailureRate" must be between 1%% and 90%%, not %v; omit it to keep clients where they are`, *rate)
+		p.Add(at+"/maxFailureRate", `the key "maxFailureRate" must be between 1%% and 90%%, not %v; write off to keep clients where they are`, *rate)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"iter"
 	"net/netip"
 	"strings"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy/base/jsonform"
 
@@ -41,17 +40,16 @@ type Monitor struct {
 	Interval units.Duration `json:"interval,omitempty"` // between starts of probes; 200ms to 1h, default 10s
 	Timeout  units.Duration `json:"timeout,omitempty"`  // for connecting and the server's work; default half the interval, at most 5s
 	Fall     int            `json:"fall,omitempty"`     // consecutive failures before a vantage votes down; 1 to 100, default 3
-	Confirm  units.Duration `json:"confirm,omitempty"`  // spacing of the probes that follow a first failure; 10ms to the interval, default off
+	Confirm  units.Duration `json:"confirm,omitempty"`  // spacing of the probes that follow a first failure; 10ms to the interval, usually 1s by default
 	Rise     int            `json:"rise,omitempty"`     // consecutive successes before a vantage votes up again; 1 to 100, default 2
 	Quorum   Quorum         `json:"quorum,omitzero"`    // the votes needed for a down verdict; default "majority"
 	HoldDown units.Duration `json:"holdDown,omitempty"` // minimum time that a verdict stays down; 0 to 24h, default 0
 	Ramp     units.Duration `json:"ramp,omitempty"`     // time over which the clients return after recovery; 0 to 24h, default 0
 
-	// MaxFailureRate is the share of failed probes above which clients leave; 1% to 90%. Without it, they stay.
+	// MaxFailureRate is the share of failed probes above which clients leave; 1% to 90%, usually 20% by default.
 	MaxFailureRate *units.Percent `json:"maxFailureRate,omitempty"`
 
-	// These record that the document has "off" for Confirm or MaxFailureRate. That works like leaving the key out, but
-	// ends the advice to set it. They need feature.OffSettings.
+	// These record that the document has "off" for Confirm or MaxFailureRate. They need feature.OffSettings.
 	ConfirmOff        bool `json:"-"`
 	MaxFailureRateOff bool `json:"-"`
 
@@ -194,38 +192,6 @@ func (m *Monitor) Fingerprint() string {
 		}
 	}
 	return text.String()
-}
-
-// WithDefaults returns m with the default for each unset setting. A signal monitor gets no probe settings.
-func (m Monitor) WithDefaults() Monitor {
-	if m.Signal != nil {
-		m.Signal = m.Signal.withDefaults()
-		return m
-	}
-	if m.Interval == 0 {
-		m.Interval = units.Duration(10 * time.Second)
-	}
-	if m.Timeout == 0 {
-		m.Timeout = min(m.Interval/2, units.Duration(5*time.Second))
-	}
-	if m.Fall == 0 {
-		m.Fall = 3
-	}
-	if m.Rise == 0 {
-		m.Rise = 2
-	}
-
-	m.ConfirmOff, m.MaxFailureRateOff = false, false // off is the default
-	m.HTTP = m.HTTP.withDefaults(80)
-	m.HTTPS = m.HTTPS.withDefaults(443)
-	m.TLS = m.TLS.withDefaults()
-	m.DNS = m.DNS.withDefaults()
-	m.Postgres = m.Postgres.withDefaults(5432, "postgres")
-	m.MySQL = m.MySQL.withDefaults(3306, "")
-	m.Redis = m.Redis.withDefaults()
-	m.Cassandra = m.Cassandra.withDefaults()
-	m.MongoDB = m.MongoDB.withDefaults()
-	return m
 }
 
 // portText formats a port as ":PORT".

@@ -74,7 +74,7 @@ func ForURL(text string) (m Monitor, host dnszone.Name, err error) {
 // ExceedsScope lists the ways in which the monitor does more than a scope allows, which is one from [ForURL]: other
 // settings, or more probes.
 func (m *Monitor) ExceedsScope() (list []string) {
-	have, best := m.WithDefaults(), Recommended().WithDefaults()
+	have, best := m.WithFixedDefaults(), Recommended().WithFixedDefaults()
 	allowed := Monitor{
 		Name: m.Name, Owner: m.Owner, HTTP: m.HTTP.urlParts(), HTTPS: m.HTTPS.urlParts(),
 		Interval: m.Interval, Timeout: m.Timeout, Fall: m.Fall, Confirm: m.Confirm, Rise: m.Rise, MaxFailureRate: m.MaxFailureRate,
@@ -83,7 +83,7 @@ func (m *Monitor) ExceedsScope() (list []string) {
 		allowed.TCP = &TCPCheck{Port: m.TCP.Port}
 	}
 
-	for _, key := range otherKeys(jsonObject(have), jsonObject(allowed.WithDefaults())) {
+	for _, key := range otherKeys(jsonObject(have), jsonObject(allowed.WithFixedDefaults())) {
 		list = append(list, "sets "+key)
 	}
 	if m.Signal != nil {

@@ -28,7 +28,7 @@ func (m *Monitor) Validate(at string, p *apierr.Problems) {
 
 // validateProbes checks the monitor's timing, thresholds, vantages and target.
 func (m *Monitor) validateProbes(at string, p *apierr.Problems) {
-	d := m.WithDefaults()
+	d := m.WithFixedDefaults()
 	validate.Between(p, at+"/interval", "an interval", d.Interval, units.Duration(200*time.Millisecond), units.Duration(time.Hour))
 	validate.Between(p, at+"/timeout", "a timeout", d.Timeout, units.Duration(10*time.Millisecond), units.Duration(time.Minute))
 	if d.Timeout > d.Interval {
@@ -67,7 +67,7 @@ func (m *Monitor) validateKind(at string, p *apierr.Problems) {
 	}
 
 	m.validateTLS(at, p)
-	d := m.WithDefaults()
+	d := m.WithFixedDefaults()
 	d.validateConfirm(at, p)
 	d.validateFailureRate(at, p)
 

@@ -30,8 +30,8 @@ func (x *Suspects) failingVerdicts(pool *policy.Pool, e *policy.Endpoint, monito
 
 // passedAfter reports whether a check went down so long after some time that it must have passed probes in between. The
 // state keeps no earlier verdicts. A failure rate or a signal can take any time to show.
-func passedAfter(v policy.Verdict, m monitor.Monitor, clock int64) bool {
-	m = m.WithDefaults()
+func (x *Suspects) passedAfter(v policy.Verdict, m monitor.Monitor, clock int64) bool {
+	m = m.AtLevel(x.state.Feature)
 	limit := time.Duration(m.Interval+m.DetectionTime(1)) + verdictSlack
 	return v.Status == policy.Down && !v.Failures.Impaired() && m.Signal == nil && time.Duration(v.Since-clock) > limit
 }
@@ -42,7 +42,7 @@ func (x *Suspects) failedLater(pool *policy.Pool, e *policy.Endpoint, clock int6
 	for _, name := range names {
 		m, _ := x.state.Monitors.Get(name)
 		for _, v := range x.failingVerdicts(pool, e, name) {
-			if !passedAfter(v, m.Spec, clock) {
+			if !x.passedAfter(v, m.Spec, clock) {
 				return false
 			}
 			failed = true
@@ -74,7 +74,7 @@ func (q search) addMonitor(pool *policy.Pool, e *policy.Endpoint, name string) {
 	for _, v := range q.failingVerdicts(pool, e, name) {
 		if edit := lastEdit(q, "monitor", name, o, probingOf); mayHaveBroken(edit, v) {
 			clock := q.find(edit.number).Clock
-			if !passedAfter(v, edit.after, clock) || !passedAfter(v, o.Spec, clock) { // the interval may have changed since
+			if !q.passedAfter(v, edit.after, clock) || !q.passedAfter(v, o.Spec, clock) { // the interval may have changed since
 				q.found[edit.number] = edit.suspect
 			}
 		}

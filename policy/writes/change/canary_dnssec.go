@@ -75,7 +75,7 @@ func draftedTTLs(s, after *policy.State) map[string]uint32 {
 	for _, id := range after.Services.Touched(s.Services) {
 		if is := after.Services.Ref(id); is != nil && !sameJSON(s.Services.Ref(id), is) {
 			for _, name := range is.Spec.Owners() {
-				note(name, uint32(is.Spec.TTLRange().Max))
+				note(name, uint32(is.Spec.TTLRange(s.Feature).Max))
 			}
 		}
 	}

@@ -142,8 +142,8 @@ func (tx *txn) noteCachedServiceTTLs(before *policy.State) {
 			continue
 		}
 
-		ttl := was.Spec.TTLRange().Max
-		if is != nil && is.Spec.TTLRange().Max >= ttl && slices.Equal(was.Spec.Names, is.Spec.Names) {
+		ttl := was.Spec.TTLRange(before.Feature).Max
+		if is != nil && is.Spec.TTLRange(tx.Feature).Max >= ttl && slices.Equal(was.Spec.Names, is.Spec.Names) {
 			continue
 		}
 

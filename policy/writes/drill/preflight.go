@@ -328,7 +328,7 @@ func minRecoveryTime(s *policy.State, p *policy.DrillPlan) units.Duration {
 	longest := units.Seconds(0)
 	for _, id := range AffectedServices(s, p) {
 		if o, ok := s.Services.Get(id); ok {
-			ttl := o.Spec.TTLRange()
+			ttl := o.Spec.TTLRange(s.Feature)
 			if lowers {
 				ttl.Max = ttl.Min
 			}
@@ -344,7 +344,7 @@ func minRecoveryTime(s *policy.State, p *policy.DrillPlan) units.Duration {
 func longestFixedTTL(s *policy.State, p *policy.DrillPlan) (longest units.Seconds, of string) {
 	for _, id := range AffectedServices(s, p) {
 		if o, ok := s.Services.Get(id); ok {
-			if t := o.Spec.TTLRange(); t.Fixed() && t.Max > longest {
+			if t := o.Spec.TTLRange(s.Feature); t.Fixed() && t.Max > longest {
 				longest, of = t.Max, id
 			}
 		}

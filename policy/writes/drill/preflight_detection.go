@@ -79,7 +79,7 @@ func unmonitored(s *policy.State, p *policy.DrillPlan) (ids []string) {
 // them is probed.
 func detectionTime(s *policy.State, p *policy.DrillPlan) (slowest string, longest units.Duration) {
 	for _, spec := range affectedMonitors(s, p) {
-		if m := spec.WithDefaults(); m.DetectionTime(1) > longest {
+		if m := spec.AtLevel(s.Feature); m.DetectionTime(1) > longest {
 			slowest, longest = m.Name, m.DetectionTime(1)
 		}
 	}

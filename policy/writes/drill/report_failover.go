@@ -199,8 +199,7 @@ func fallTime(s *policy.State, endpoints []string) (longest int64) {
 
 		names, _ := pool.MonitorsOf(e).Names()
 		for _, name := range names {
-			if o, ok := s.Monitors.Get(name); ok {
-				m := o.Spec.WithDefaults()
+			if m := s.Monitor(name); m != nil {
 				longest = max(longest, int64(m.DetectionTime(1)))
 			}
 		}
@@ -239,7 +238,7 @@ func endpointRecovery(s *policy.State, id string, now int64) (region string, sin
 	return e.RegionOr(pool), v.Since, reliable && (!known || v.Status == policy.Up)
 }
 
-// flaps reports whether a check whose monitor has maxFailureRate failed again soon after it had recovered, and has not
+// flaps reports whether a check whose monitor avoids unreliable servers failed again soon after it had recovered, and has not
 // been stable since. An overloaded server does that before it can be found unreliable: it recovers as its clients leave.
 func flaps(s *policy.State, v *policy.Verdict, now int64) bool {
 	if health.RemainingPenalty(*v, now) == 0 {
@@ -248,8 +247,8 @@ func flaps(s *policy.State, v *policy.Verdict, now int64) bool {
 
 	check, _ := policy.SplitCheckID(v.Check)
 	_, name, _ := strings.Cut(check, "@")
-	m := s.Monitors.Ref(name)
-	return m != nil && m.Spec.AvoidsUnreliable()
+	m := s.Monitor(name)
+	return m != nil && m.AvoidsUnreliable()
 }
 
 // endpointByID returns the endpoint of a target, which may also be one of its addresses, or nil.

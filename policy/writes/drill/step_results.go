@@ -217,7 +217,7 @@ func ttlLeadTime(s *policy.State, p *policy.DrillPlan) units.Duration {
 	longest := units.Seconds(0)
 	for _, id := range AffectedServices(s, p) {
 		if o, ok := s.Services.Get(id); ok {
-			if t := o.Spec.TTLRange(); !t.Fixed() {
+			if t := o.Spec.TTLRange(s.Feature); !t.Fixed() {
 				longest = max(longest, t.Max)
 			}
 		}
@@ -231,7 +231,7 @@ func Window(s *policy.State, p *policy.DrillPlan) units.Duration {
 	longest := units.Seconds(0)
 	for _, id := range AffectedServices(s, p) {
 		if o, ok := s.Services.Get(id); ok {
-			t := o.Spec.TTLRange()
+			t := o.Spec.TTLRange(s.Feature)
 			longest = max(longest, t.Max)
 		}
 	}

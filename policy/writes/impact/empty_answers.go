@@ -79,7 +79,7 @@ func emptySettingsOf(s *policy.State, id string) (found emptySettings) {
 
 	for _, name := range o.Spec.Owners() {
 		z := s.ZoneFor(name)
-		if z != nil && negativeTTL(z) > uint32(o.Spec.TTLRange().Max) && !slices.Contains(found.slowZones, z.Name) {
+		if z != nil && negativeTTL(z) > uint32(o.Spec.TTLRange(s.Feature).Max) && !slices.Contains(found.slowZones, z.Name) {
 			found.slowZones = append(found.slowZones, z.Name)
 		}
 	}

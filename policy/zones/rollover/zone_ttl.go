@@ -40,7 +40,7 @@ func SteeredTTLs(s *policy.State) map[dnszone.Name]uint32 {
 	for _, o := range s.Services.Refs {
 		for _, name := range o.Spec.Owners() {
 			if z := s.ZoneFor(name); z != nil {
-				largest[z.Name] = max(largest[z.Name], uint32(o.Spec.TTLRange().Max))
+				largest[z.Name] = max(largest[z.Name], uint32(o.Spec.TTLRange(s.Feature).Max))
 			}
 		}
 	}

@@ -239,7 +239,7 @@ func (ed *editor) departureWindow(hosts []string) policy.Window {
 func (ed *editor) cacheTime(services []string, window policy.Window) time.Duration {
 	longest := window.MaxTTL
 	for _, id := range services {
-		longest = max(longest, uint32(ed.service(id).TTLRange().Max))
+		longest = max(longest, uint32(ed.service(id).TTLRange(ed.State.Feature).Max))
 	}
 	return time.Duration(longest) * time.Second
 }

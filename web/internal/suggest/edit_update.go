@@ -31,7 +31,7 @@ func (ed *editor) updateServices() string {
 
 // updateTTL sets a fixed TTL, or the maximum of a range.
 func (ed *editor) updateTTL(svc *policy.Service, ttl units.Seconds) {
-	was := svc.TTLRange()
+	was := svc.TTLRange(ed.State.Feature)
 	if was.Max == ttl {
 		ed.note("The TTL of %s is %d s already.", svc.ID(), ttl)
 		return

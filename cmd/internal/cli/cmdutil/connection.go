@@ -15,6 +15,7 @@ import (
 	"unicode"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -180,6 +181,16 @@ func (c *Connection) Config(ctx context.Context) (cfg policy.Config, err error) 
 func FetchCluster(ctx context.Context, conn *Connection) (api.ClusterStatus, error) {
 	status, _, err := Decode[api.ClusterStatus](ReadResponse(conn.GetCluster(ctx)))
 	return status, err
+}
+
+// FetchLevel returns the cluster's feature level, on which some defaults depend. It returns the latest level if the node
+// does not tell.
+func FetchLevel(ctx context.Context, conn *Connection) int {
+	status, err := FetchCluster(ctx, conn)
+	if err != nil || status.Feature == nil {
+		return feature.Latest
+	}
+	return status.Feature.Level
 }
 
 // Targets returns the targets that a control can have, apart from addresses.

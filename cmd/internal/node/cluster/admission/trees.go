@@ -5,6 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // This file follows package snapshot in what services share. Identically steered services are compiled once, and trees
@@ -49,7 +50,7 @@ func (except sharing) treeKey(id string, svc *policy.Service) uint64 {
 		answers  int
 	}
 
-	key := settings{steering: svc.SteeringID(), ttl: svc.TTLRange(), families: svc.Families, answers: svc.Answers}
+	key := settings{steering: svc.SteeringID(), ttl: svc.TTLRange(feature.Latest), families: svc.Families, answers: svc.Answers}
 	if svc.Sticky != nil {
 		key.sticky = svc.Sticky.WithDefaults()
 	}

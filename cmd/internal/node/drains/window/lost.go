@@ -22,7 +22,7 @@ func (t *tracker) assumeServedSince(savedTo uint64, s *policy.State, now *snapsh
 	}
 
 	for id, o := range s.Services.All {
-		cached := expiryFrom(at, uint32(o.Spec.TTLRange().Max))
+		cached := expiryFrom(at, uint32(o.Spec.TTLRange(s.Feature).Max))
 		for _, e := range s.EndpointsOf(policy.Target{Kind: policy.TargetService, Name: id}) {
 			if !served[[2]string{id, e}] {
 				t.list = append(t.list, Departure{

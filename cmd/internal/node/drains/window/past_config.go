@@ -86,7 +86,7 @@ func outlives(ttl uint32, age time.Duration) bool { return time.Duration(ttl)*ti
 
 // addService notes the TTL and the zones with which a service serves its pools.
 func (p *pastConfig) addService(svc *policy.Service) {
-	ttl := uint32(svc.TTLRange().Max)
+	ttl := uint32(svc.TTLRange(p.state.Feature).Max)
 	p.longest = max(p.longest, ttl)
 
 	for pool := range p.state.PoolsOf(svc) {
@@ -128,7 +128,7 @@ func (p *pastConfig) addEdit(edit auditlog.Edit, age time.Duration) {
 	switch kind, id, _ := strings.Cut(edit.Object, "/"); kind {
 	case "service":
 		var svc policy.Service
-		if decode(&svc) && outlives(uint32(svc.TTLRange().Max), age) {
+		if decode(&svc) && outlives(uint32(svc.TTLRange(p.state.Feature).Max), age) {
 			p.addService(&svc)
 			for name := range p.state.PoolsOf(&svc) {
 				pool, _ := p.state.Pools.Get(name)

@@ -29,7 +29,7 @@ func (w transferWindow) part() policy.SecondaryWindow {
 func (t *tracker) transferWindows(snap *snapshot.Snapshot, s *policy.State, q policy.WindowQuery) map[string]transferWindow {
 	found := map[string]transferWindow{}
 	for c := range edition.TransferredNames(s, q) {
-		zone, ttl := c.Edition.Zone, uint32(c.Service.TTLRange().Max)
+		zone, ttl := c.Edition.Zone, uint32(c.Service.TTLRange(s.Feature).Max)
 		if len(s.Secondaries(zone)) == 0 {
 			continue
 		}

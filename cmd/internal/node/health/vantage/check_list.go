@@ -55,7 +55,7 @@ func newCheckList(s *policy.State, checks []policy.Check) *CheckList {
 func checksWithTTLRange(s *policy.State, checks []policy.Check) (of []bool, any bool) {
 	pools := map[string]bool{}
 	for _, o := range s.Services.Refs {
-		if !o.Spec.TTLRange().Fixed() {
+		if !o.Spec.FixedTTL() {
 			for name := range s.PoolsOf(&o.Spec) {
 				pools[name] = true
 			}
@@ -186,7 +186,7 @@ func monitoredPools(s *policy.State, o *policy.Object[policy.Service]) map[strin
 	pools := map[string]bool{}
 	for name := range s.PoolsOf(&o.Spec) {
 		if p := s.Pools.Ref(name); p != nil && p.Spec.Monitored() {
-			pools[name] = o.Spec.TTLRange().Fixed()
+			pools[name] = o.Spec.FixedTTL()
 		}
 	}
 	return pools
