@@ -117,7 +117,7 @@ func (s *State) addSeparations(byCheck map[string]separation, pool *Pool) {
 }
 
 // AllChecks is like [State.Checks], but includes the checks of addresses. The list is sorted by ID, and can be cached
-// while the configuration stays the same and [State.SameAddressChecks] holds.
+// while the configuration and the feature level stay the same and [State.SameAddressChecks] holds.
 func (s *State) AllChecks() []Check { return s.withAddressChecks(s.Checks()) }
 
 // RenewAddressChecks is a faster AllChecks, given its result for a state with the same configuration.

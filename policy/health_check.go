@@ -97,7 +97,8 @@ func (s *State) Monitor(name string) *monitor.Monitor {
 	return nil
 }
 
-// Checks returns the checks of all endpoints, sorted by ID. Callers can cache the list until ConfigRevision changes.
+// Checks returns the checks of all endpoints, sorted by ID. Callers can cache the list until ConfigRevision or Feature
+// changes.
 func (s *State) Checks() []Check {
 	var pools []*Pool
 	service := map[string]string{} // by monitored pool: the first service that uses it

@@ -56,8 +56,10 @@ func WithLogs(snap *snapshot.Snapshot, now int64, logs Logs) *Assessment {
 
 // Differs reports whether the outages and places of two states may differ for a reason other than their controls.
 func Differs(old, next *policy.State) bool {
-	sums := func(s *policy.State) [6]uint64 {
-		return [...]uint64{s.ConfigRevision, s.Verdicts.Sum(), s.Primaries.Sum(), s.Handovers.Sum(), s.Resolutions.Sum(), uint64(s.Zones.Len())}
+	sums := func(s *policy.State) [7]uint64 {
+		return [...]uint64{
+			s.ConfigRevision, uint64(s.Feature), s.Verdicts.Sum(), s.Primaries.Sum(), s.Handovers.Sum(), s.Resolutions.Sum(), uint64(s.Zones.Len()),
+		}
 	}
 	if sums(old) != sums(next) || old.Undrains.Sum() != next.Undrains.Sum() {
 		return true

@@ -51,7 +51,7 @@ func (c *ruleCache) get(snap *snapshot.Snapshot, now time.Time) []problem {
 	s := snap.State
 	sums := []uint64{
 		s.SafetyRules.Sum(), s.Controls.Sum(), s.Services.Sum(), s.Templates.Sum(), s.Pools.Sum(), s.Regions.Sum(), s.Providers.Sum(),
-		s.Monitors.Sum(), s.Verdicts.Sum(), s.Primaries.Sum(), s.Resolutions.Sum(),
+		s.Monitors.Sum(), s.Verdicts.Sum(), s.Primaries.Sum(), s.Resolutions.Sum(), uint64(s.Feature),
 	}
 
 	c.mu.Lock()

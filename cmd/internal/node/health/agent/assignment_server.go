@@ -36,6 +36,10 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, req rpc.Ass
 
 	// Agents ask the nodes in turn, so the digest must be the one that release 0.9.0 computes.
 	digest := fmt.Sprintf("%x-%x-%x-%x-roles-failures-lookups", s.Epoch, s.ConfigRevision, s.Members.Sum(), s.Secrets.Sum())
+	if s.Feature >= feature.SafeDefaults { // the monitors' defaults depend on the level
+		digest += fmt.Sprint("-level", s.Feature)
+	}
+
 	list := as.Vantage.Checks(s)
 	if list.Postponed {
 		return rpc.Assignment{}, vantage.ErrPostponed

@@ -145,11 +145,11 @@ func (l *CheckList) Get(id string) *policy.Check {
 	return nil
 }
 
-// CheckCache caches the check list until the configuration or the addresses behind it change. The zero value is ready to
-// use.
+// CheckCache caches the check list until the configuration, the feature level or the addresses behind it change. The zero
+// value is ready to use.
 type CheckCache struct {
 	mu    sync.Mutex
-	sums  [4]uint64
+	sums  [5]uint64
 	state *policy.State
 	list  *CheckList
 }
@@ -159,7 +159,7 @@ func (c *CheckCache) Get(s *policy.State) *CheckList {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	sums := [4]uint64{s.Members.Sum(), s.Regions.Sum(), s.Monitors.Sum(), s.Templates.Sum()}
+	sums := [...]uint64{s.Members.Sum(), s.Regions.Sum(), s.Monitors.Sum(), s.Templates.Sum(), uint64(s.Feature)}
 	if c.list == nil || c.sums != sums || slices.ContainsFunc(s.Pools.Touched(c.state.Pools), func(name string) bool {
 		was, is := c.state.Pools.Ref(name), s.Pools.Ref(name)
 		return (was != nil && was.Spec.Monitored()) || (is != nil && is.Spec.Monitored())

@@ -6,6 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
@@ -105,6 +106,18 @@ func TestForbiddenProbesAreReportedUntilThereIsAVerdict(t *testing.T) {
 		AddUnprobedWarning(&a, s, list, []policy.Opinion{{Key: check.Key, Cause: monitor.CauseNotSent}})
 		if got := len(a.Warnings) > 0; got != warned {
 			t.Errorf("verdict %v: warned is %v, want %v", status, got, warned)
+		}
+	}
+}
+
+func TestCheckCacheFollowsTheLevel(t *testing.T) {
+	var c CheckCache
+	s := nodetest.State(1)
+	for _, level := range []int{feature.SafeDefaults - 1, feature.SafeDefaults} {
+		s = s.Clone()
+		s.Feature = level
+		if got, want := c.Get(s).Checks[0].Monitor.Confirm > 0, level == feature.SafeDefaults; got != want {
+			t.Errorf("at level %d, failures are confirmed: %v, want %v", level, got, want)
 		}
 	}
 }

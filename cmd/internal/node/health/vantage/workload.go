@@ -17,7 +17,7 @@ type workload struct {
 	standIn []int
 
 	standbys   []policy.Check
-	standbysOf [2]uint64 // epoch and configuration revision
+	standbysOf [3]uint64 // epoch, configuration revision and feature level
 }
 
 // update calls set with the checks to probe if they have changed. present lists the vantages that are reporting.
@@ -45,7 +45,7 @@ func (w *workload) update(list *CheckList, id string, present []health.VantageRe
 func (w *workload) standbysFor(s *policy.State) []policy.Check {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if of := [2]uint64{s.Epoch, s.ConfigRevision}; of != w.standbysOf {
+	if of := [...]uint64{s.Epoch, s.ConfigRevision, uint64(s.Feature)}; of != w.standbysOf {
 		w.standbys, w.standbysOf = health.Standbys(s), of
 	}
 	return w.standbys
