@@ -131,7 +131,7 @@ func (c *cluster) apply(b change.Body) {
 		c.Fatalf("applying %T: error %v, refusal %v; want neither", b, err, outcome.Refused)
 	}
 
-	sameChecks := next.SameAddressChecks(c.state)
+	sameChecks := next.Feature == c.state.Feature && next.SameAddressChecks(c.state)
 	c.state = next
 	if !sameChecks {
 		c.assignChecks()

@@ -76,7 +76,7 @@ func (w *world) fail(pool int, rate float64, from, until int) {
 // document returns the configuration, with further keys for the monitor.
 func (w *world) document(keys string) string {
 	var regions, places, pools, branches []string
-	resort := cmp.Or(w.resort, policy.ResortAll)
+	resort := cmp.Or(w.resort, policy.ResortResponsive)
 	for i, p := range w.pools {
 		airport := []string{"IAD", "FRA", "SIN", "GRU", "SYD"}[i]
 		regions = append(regions, fmt.Sprintf("{name: %s, place: {iata: %s}}", p.name, airport))
@@ -97,10 +97,25 @@ func (w *world) document(keys string) string {
 
 	return fmt.Sprintf(`regions: [%s]
 places: [%s]
-monitors: [{name: web, tcp: {port: 80}, %s}, {name: slow, tcp: {port: 80}, interval: 30s}]
+monitors: [{name: web, tcp: {port: 80}, %s}, {name: slow, tcp: {port: 80}, %s}]
 pools: [%s]
 services: [{name: www.example.com, ttl: %d, steer: {%s: [%s]}, lastResort: %s}]
-`, list(regions), list(places), w.keys+keys, list(pools), cmp.Or(w.ttl, ttl), strings.Replace(w.tree, "nested", "failover", 1), list(branches), resort)
+`, list(regions), list(places), w.othersOff(w.keys+keys), w.othersOff("interval: 30s"), list(pools), cmp.Or(w.ttl, ttl), strings.Replace(w.tree, "nested", "failover", 1), list(branches), resort)
+}
+
+// othersOff returns a monitor's keys with confirm and maxFailureRate switched off unless they are among them, so that
+// worlds can be compared with and without each.
+func (w *world) othersOff(keys string) string {
+	if cmp.Or(w.level, feature.Latest) < feature.SafeDefaults {
+		return keys
+	}
+
+	for _, key := range []string{"confirm", "maxFailureRate"} {
+		if !strings.Contains(keys, key+":") {
+			keys += ", " + key + ": off"
+		}
+	}
+	return keys
 }
 
 // document returns the configuration of the pool, with addresses in the given subnet.

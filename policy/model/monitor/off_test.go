@@ -35,15 +35,6 @@ func TestOffRoundTrip(t *testing.T) {
 	}
 }
 
-func TestOffProbesLikeNoValue(t *testing.T) {
-	off := parseMonitor(t, `{"tcp":{"port":1},"confirm":"off","maxFailureRate":false}`)
-	got, _ := json.Marshal(off.WithDefaults())
-	want, _ := json.Marshal(parseMonitor(t, `{"tcp":{"port":1}}`).WithDefaults())
-	if string(got) != string(want) || off.AvoidsUnreliable() {
-		t.Errorf("got %s, want %s", got, want)
-	}
-}
-
 func TestSignalHasNothingToSwitchOff(t *testing.T) {
 	for _, key := range []string{"confirm", "maxFailureRate"} {
 		var p apierr.Problems
