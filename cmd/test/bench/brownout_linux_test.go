@@ -76,7 +76,7 @@ func TestBenchBrownout(t *testing.T) {
 	t.Logf("\n%s\nload average: %s", table, load)
 
 	if with.failed[1] > 0 || without.failed[1] == 0 {
-		t.Errorf("in the second minute, %d requests failed with maxFailureRate and %d without", with.failed[1], without.failed[1])
+		t.Errorf("in the second minute, %d requests failed with the defaults and %d with maxFailureRate off", with.failed[1], without.failed[1])
 	}
 }
 
@@ -151,7 +151,7 @@ func startResolver(t *testing.T, nameservers ...string) string {
 	return addr
 }
 
-// meridianSubjects starts a cluster with two services, the first with maxFailureRate and the second without.
+// meridianSubjects starts a cluster with two services, the first with the defaults and the second with maxFailureRate off.
 func meridianSubjects(t *testing.T) []*brownoutSubject {
 	c := harness.NewCluster(t)
 	var nameservers []string
@@ -170,8 +170,8 @@ func meridianSubjects(t *testing.T) []*brownoutSubject {
 
 	doc := fmt.Sprintf(`regions: [{name: a}, {name: b}]
 monitors:
-  - {name: with, http: {path: /with}, interval: 5s, confirm: 1s, maxFailureRate: 20%%}
-  - {name: without, http: {path: /without}, interval: 5s, confirm: 1s}
+  - {name: with, http: {path: /with}, interval: 5s, timeout: 1s}
+  - {name: without, http: {path: /without}, interval: 5s, timeout: 1s, maxFailureRate: off}
 pools:
   - {name: with, region: a, monitor: with, endpoints: [%[1]s]}
   - {name: without, region: a, monitor: without, endpoints: [%[1]s]}
@@ -186,8 +186,8 @@ services:
 
 	resolver := startResolver(t, nameservers...)
 	return []*brownoutSubject{
-		{name: "Meridian, `maxFailureRate: 20%`", host: "with", resolver: resolver},
-		{name: "Meridian without it", host: "without", resolver: resolver},
+		{name: "Meridian", host: "with", resolver: resolver},
+		{name: "Meridian, `maxFailureRate: off`", host: "without", resolver: resolver},
 	}
 }
 

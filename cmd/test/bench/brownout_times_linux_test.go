@@ -114,7 +114,7 @@ func (b *brownoutTrial) start(t *testing.T, servers, standby int) []byte {
 	}
 
 	return fmt.Appendf(nil, `regions: [{name: %[1]s-a}, {name: %[1]s-b}]
-monitors: [{name: web, http: {path: /}, interval: 5s, confirm: 1s, maxFailureRate: 20%%}]
+monitors: [{name: web, http: {path: /}, interval: 5s}]
 pools:
   - {name: %[1]s-a, region: %[1]s-a, monitor: web, endpoints: [%[2]s]}
   - {name: %[1]s-b, region: %[1]s-b, monitor: web, endpoints: [%[3]s]}

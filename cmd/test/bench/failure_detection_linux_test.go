@@ -203,8 +203,8 @@ func standbyAt(suffix string, servers ...string) func(string) (bool, error) {
 	}
 }
 
-// meridianDetectors starts a cluster that watches the trials with two monitors, with and without confirm, and returns a
-// detector for each.
+// meridianDetectors starts a cluster that watches the trials with two monitors, one with the defaults and one with
+// a shorter confirm. It returns a detector for each.
 func meridianDetectors(t *testing.T, trials []*detectionTrial, servers int) (list []detector) {
 	c := harness.NewCluster(t)
 	var nameservers []string
@@ -220,8 +220,8 @@ func meridianDetectors(t *testing.T, trials []*detectionTrial, servers int) (lis
 		fmt.Fprintf(&regions, "  - {name: %s}\n", trial.name)
 	}
 
-	for _, m := range []struct{ id, name, more string }{{"confirm", "Meridian, `confirm: 250ms`", ", confirm: 250ms"}, {"plain", "Meridian without `confirm`", ""}} {
-		fmt.Fprintf(&monitors, "  - {name: %s, http: {path: /%[1]s}, interval: 10s, timeout: 1s, fall: 3%s}\n", m.id, m.more)
+	for _, m := range []struct{ id, name, more string }{{"plain", "Meridian", ""}, {"confirm", "Meridian, `confirm: 250ms`", ", confirm: 250ms"}} {
+		fmt.Fprintf(&monitors, "  - {name: %s, http: {path: /%[1]s}, interval: 10s, timeout: 1s%s}\n", m.id, m.more)
 		fmt.Fprintf(&pools, "  - {name: %s, monitor: %[1]s, endpoints: [{name: a, address: %s}]}\n", m.id, detectionStandby)
 		for _, trial := range trials {
 			var endpoints []string
@@ -229,7 +229,7 @@ func meridianDetectors(t *testing.T, trials []*detectionTrial, servers int) (lis
 				endpoints = append(endpoints, fmt.Sprintf("{name: s%d, address: %s}", k, addr))
 			}
 			fmt.Fprintf(&pools, "  - {name: %s-%s, region: %[1]s, monitor: %[2]s, endpoints: [%s]}\n", trial.name, m.id, strings.Join(endpoints, ", "))
-			fmt.Fprintf(&services, "  - {name: %s-%s.example.com, ttl: 30, steer: {failover: [{pool: %[1]s-%[2]s}, {pool: %[2]s}]}}\n", trial.name, m.id)
+			fmt.Fprintf(&services, "  - {name: %s-%s.example.com, steer: {failover: [{pool: %[1]s-%[2]s}, {pool: %[2]s}]}}\n", trial.name, m.id)
 		}
 		list = append(list, detector{m.id, m.name, standbyAt("-"+m.id, nameservers...)})
 	}

@@ -202,7 +202,7 @@ func (in *installation) document(webhook string) object {
 		"pools":       pools,
 		"services":    services,
 		"templates":   []object{{"name": "common", "steer": nearest(func(region int) string { return poolName(5, region) })}},
-		"monitors":    []object{{"name": "web", "http": object{"port": in.backends.port, "path": "/healthz"}, "interval": "5s", "confirm": "1s", "maxFailureRate": "20%"}},
+		"monitors":    []object{{"name": "web", "http": object{"port": in.backends.port, "path": "/healthz"}, "interval": "5s"}},
 		"safetyRules": []object{
 			{"name": "two-regions", "atLeast": object{"regions": 2}},
 			{"name": "room", "maxLoad": "90%"},

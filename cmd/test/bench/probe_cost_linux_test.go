@@ -193,7 +193,7 @@ func TestBenchProbeOverload(t *testing.T) {
 
 	configure := func(others, down int) {
 		morePools, moreServices := labPools(others)
-		monitor := object{"name": "web", "https": object{"host": "www.example.com"}, "interval": "5s", "confirm": "1s", "maxFailureRate": "20%"}
+		monitor := object{"name": "web", "https": object{"host": "www.example.com"}, "interval": "5s"}
 		putLabConfig(c, object{"regions": regions, "monitors": []object{monitor}, "pools": append(morePools, pools...), "services": append(moreServices, services...)})
 		awaitSlowly(t, 2*time.Minute, "every healthy endpoint is up", func() error {
 			if up := l.metric(c, `meridian_probe_opinions{status="up"}`); int(up) != others+2*regionSize+1-down {
