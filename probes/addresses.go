@@ -15,7 +15,7 @@ type addressGroup struct {
 	addresses []*task
 	best      *task
 
-	hasReliable bool // the monitor has maxFailureRate, and some address is known to keep within it
+	hasReliable bool // maxFailureRate applies, and some address is known to keep within it
 }
 
 // hasAddressChecks reports whether checks[i] is followed by the checks of its addresses.

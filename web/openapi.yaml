@@ -5172,7 +5172,7 @@ components:
             Switches the built-in geolocation data to `countries` or `subdivisions`; without this key, the data stays as it is.
             Responses omit the key, and undo, rollbacks and restores leave the setting alone, except that a new cluster restored from a backup takes the old cluster's.
             A review rule for service or place covers the switch.
-      examples: [{"regions": [{"name": "us-east", "place": {"iata": "IAD"}, "provider": "aws", "azs": ["a", "b"]}], "monitors": [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}, "interval": "5s", "confirm": "1s", "maxFailureRate": "20%"}], "pools": [{"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}], "services": [{"name": "www.example.com", "ttl": 30, "lastResort": "responsive", "steer": {"pool": "web-us-east"}}]}]
+      examples: [{"regions": [{"name": "us-east", "place": {"iata": "IAD"}, "provider": "aws", "azs": ["a", "b"]}], "monitors": [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}}], "pools": [{"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}], "services": [{"name": "www.example.com", "ttl": 30, "lastResort": "responsive", "steer": {"pool": "web-us-east"}}]}]
     Place:
       type: object
       description: 'A location on the map. Set `iata`, `cloud`, or both `lat` and `lon`.'
@@ -5245,7 +5245,7 @@ components:
         A health check for endpoints.
         Set exactly one kind of check, such as `http` or `tcp`.
         The nodes and agents that probe an endpoint are its vantages, and their vote decides its verdict: up, down or unknown.
-        From feature level 17, `confirm: off` and `maxFailureRate: off` end the advice to set those keys. `false` is read as `off`.
+        For `confirm` and `maxFailureRate`, `false` is read as `off`.
         Every probe opens a new connection, and its error message never quotes the server's response or a credential.
       additionalProperties: false
       required: [name]
@@ -5273,9 +5273,10 @@ components:
         confirm:
           $ref: '#/components/schemas/Duration'
           description: |-
-            The time between the extra probes that confirm a failure: 10ms up to the interval, or `off`, which is the default. 1s is recommended.
+            The time between the extra probes that confirm a failure: 10ms up to the interval, or `off`.
+            The default is 1s, or the interval if that is shorter. It is `off` with `holdDown`, `resume: manual`, `exclusive` or a `fall` above 3, and below feature level 21.
             After a failed probe, every vantage probes the endpoint this often, until a probe passes or `fall` have failed.
-            The vantages also probe the region's other endpoints whose monitors set `confirm`.
+            The vantages also probe the region's other endpoints, unless their monitors have it off.
         rise: {type: integer, minimum: 1, maximum: 100, x-default: 2, description: The number of successful probes in a row after which a vantage votes up. A newly monitored endpoint needs only one.}
         quorum: {$ref: '#/components/schemas/Quorum', description: How many vantages must vote down before the endpoint is marked down. The default is a majority.}
         maxFailureRate:
@@ -5284,7 +5285,8 @@ components:
           x-go-type: Percent
           examples: ['20%', 'off']
           description: |-
-            The share of its probes that an endpoint or pool may fail before its clients leave: 1% to 90%, or `off`, which is the default. 20% is recommended.
+            The share of its probes that an endpoint or pool may fail before its clients leave: 1% to 90%, or `off`.
+            The default is 20%. It is `off` with `invert`, and below feature level 21.
             They leave only for a monitored destination that fails less than half as often, and never for a last resort.
             They leave a pool only when most of it is unreliable.
             `minAvailable`, `fence` and `meridian force up` still apply, and database writers never move.
@@ -5313,7 +5315,7 @@ components:
             How a failed endpoint returns once it passes its probes again.
             With `auto`, it returns by itself.
             With `manual`, it stays down until an operator runs `meridian resume`, even if its address changes.
-      examples: [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}, "interval": "5s", "confirm": "1s", "maxFailureRate": "20%"}]
+      examples: [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}}]
     Quorum:
       x-go-type: any
       description: |-
@@ -5947,7 +5949,7 @@ components:
         ttl:
           x-go-type: any
           description: |-
-            The TTL of answers: 0 to 86400 seconds, 60 by default.
+            The TTL of answers: 0 to 86400 seconds. The default is 30, or 60 below feature level 21.
             With a range such as `{max: 300, min: 10}`, the TTL is the shortest time in which an endpoint could be marked down or up, kept within that range.
           oneOf:
             - {$ref: '#/components/schemas/Duration'}
@@ -6011,10 +6013,10 @@ components:
       x-go-type: any
       description: |-
         What to serve when nothing in the whole tree is available.
-        `all`, the default, serves the usual choice, as if every undrained endpoint were healthy.
+        `responsive`, the default, prefers endpoints that time out after connecting or give an unexpected response such as 404, then those that fail with an error such as 503, a reset or a bad certificate, and last those that cannot be reached or are forced down.
+        `all` serves the usual choice, as if every undrained endpoint were healthy. It is the default below feature level 21.
         `lastGood` serves the endpoint that failed last, and any that failed in the minute before.
         `nodata` serves nothing, and a branch such as `{pool: sorry}` serves its available endpoints, or all of them if none is available.
-        `responsive` prefers endpoints that time out after connecting or give an unexpected response such as 404, then those that fail with an error such as 503, a reset or a bad certificate, and last those that cannot be reached or are forced down.
       oneOf:
         - {type: string, enum: [all, lastGood, nodata, responsive]}
         - {$ref: '#/components/schemas/Steering'}
@@ -7482,7 +7484,7 @@ components:
     SafetyRuleList: {description: 'All safety rules.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/SafetyRule'}}}, examples: [{"items": [{"name": "keep-one", "service": "www.example.com", "atLeast": {"regions": 1}}]}]}
     PlaceOverrideList: {description: 'All places.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/PlaceOverride'}}}, examples: [{"items": [{"cidr": "192.0.2.0/24", "country": "DE"}]}]}
     RegionList: {description: 'All regions.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Region'}}}, examples: [{"items": [{"name": "us-east", "place": {"iata": "IAD"}, "provider": "aws", "azs": ["a", "b"]}]}]}
-    MonitorList: {description: 'All monitors.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Monitor'}}}, examples: [{"items": [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}, "interval": "5s", "confirm": "1s", "maxFailureRate": "20%"}]}]}
+    MonitorList: {description: 'All monitors.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Monitor'}}}, examples: [{"items": [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}}]}]}
     PoolList: {description: 'All pools.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Pool'}}}, examples: [{"items": [{"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}]}]}
     ServiceList: {description: 'All services.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Service'}}}, examples: [{"items": [{"name": "www.example.com", "ttl": 30, "lastResort": "responsive", "steer": {"nearest": [{"pool": "web-us-east"}, {"pool": "web-eu"}]}}]}]}
     LatencyPut:

@@ -94,7 +94,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Pool {{ $labels.pool }} fails {{ $value | humanizePercentage }} of its probes"
-          description: "Run `meridian get health`. The pool's clients leave only if its monitor sets `maxFailureRate`."
+          description: "Run `meridian get health`. The pool's clients leave only if another pool is clearly better."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpoolunreliable
 
       # A pool or region that has clients is above its [high watermark](/docs/traffic/capacity#declare-a-capacity).
