@@ -45,6 +45,9 @@ type recordSet struct {
 	copied bool // an alias that was replaced by its target's static records
 }
 
+// route53AliasTTL is the TTL that Route 53 gives an alias to a load balancer, in seconds.
+const route53AliasTTL = 60
+
 // ttl returns the set's TTL. If it has none, that is 0 for an alias, which takes its target's, and otherwise the default.
 func (r *recordSet) ttl() uint32 {
 	switch {
@@ -137,7 +140,7 @@ func Route53(f Route53Files) (*Result, error) {
 			continue
 		}
 		if t := r.treeForName(n); t != nil {
-			ttl := units.Seconds(cmp.Or(t.ttl, policy.DefaultTTL))
+			ttl := units.Seconds(cmp.Or(t.ttl, route53AliasTTL))
 			first := r.sets[n][i]
 			r.addService(first.at, policy.Service{Name: n, TTL: r.serviceTTL(first.at, ttl, ttl), Steer: t.steer, Answers: t.answers})
 		}
