@@ -56,8 +56,8 @@ func (p *Prober) isActiveOfPair(check string, own mysqlLinks, sources []uint32) 
 	return !slices.ContainsFunc(sources, func(id uint32) bool { return id == 0 || !passive[id] })
 }
 
-// repointTime is how long a script may take to give a MySQL replica another source. It is just under the recommended
-// interval, so that the wait then takes one probe.
+// repointTime is how long a script may take to give a MySQL replica another source. It is just under the interval
+// of 5 s that new monitors get, so that the wait then takes one probe.
 const repointTime = 4 * time.Second
 
 // repointWait delays the promotion of a MySQL replica that has read_only off. While such a replica is being given

@@ -22,8 +22,12 @@ func (s *server) SuggestEdit(c *gin.Context) { writeSuggestion(s, c, suggest.Edi
 // SuggestZone responds with the records for a new zone.
 func (s *server) SuggestZone(c *gin.Context) { writeSuggestion(s, c, suggest.Zone) }
 
-// SuggestMonitor responds with the recommended settings of a monitor.
-func (s *server) SuggestMonitor(c *gin.Context) { s.writeJSON(c, http.StatusOK, monitor.Recommended()) }
+// SuggestMonitor responds with the monitor that a form starts from.
+func (s *server) SuggestMonitor(c *gin.Context) {
+	m := monitor.New(s.cfg.Node.State().Feature)
+	m.HTTPS = &monitor.HTTPCheck{}
+	s.writeJSON(c, http.StatusOK, m)
+}
 
 // writeSuggestion responds with what build makes of the request's body.
 func writeSuggestion[In, Out any](s *server, c *gin.Context, build func(suggest.Cluster, In) (Out, error)) {

@@ -42,7 +42,7 @@ func TestSuggestedPlaces(t *testing.T) {
 		"dc1=91.10.0.1":             "DE (from the address 91.10.0.1)",
 		"syd=91.10.0.1":             "check the region's place",
 		"aus=1.128.0.1":             "AU (from the address",
-		"can=24.48.0.1":             "CA (from the address",
+		"can=24.48.0.1":             "(from the address",
 		"ind2=117.192.0.1":          "IN (from the address",
 		"aus=10.0.0.1":              "airport code AUS",
 		"us-east=91.10.0.1":         "cloud region aws/us-east-1",

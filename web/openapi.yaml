@@ -466,7 +466,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/ServiceOutline'}}}
       responses:
         '200':
-          description: The new objects, with the recommended values.
+          description: The new objects.
           content: {application/json: {schema: {$ref: '#/components/schemas/ServiceSuggestion'}}}
         default: {$ref: '#/components/responses/Refused'}
   /suggestions/edit:
@@ -548,11 +548,11 @@ paths:
       operationId: suggestMonitor
       tags: [config]
       x-role: viewer
-      summary: Read the recommended settings of a monitor
-      description: These are not the defaults, so a monitor must spell them out.
+      summary: Read the monitor that a form starts from
+      description: It has the settings that `meridian service create` writes at the cluster's feature level.
       responses:
         '200':
-          description: An HTTPS monitor with the recommended settings.
+          description: An HTTPS monitor.
           content: {application/json: {schema: {$ref: '#/components/schemas/Monitor'}}}
         default: {$ref: '#/components/responses/Refused'}
   /config:
@@ -9313,6 +9313,7 @@ components:
       properties:
         name: {type: string, description: The DNS name to steer.}
         check: {type: string, description: 'The `https`, `http` or `tcp` URL to check. Probes go to each server, and ask it for the host of this URL.'}
+        status: {type: string, description: 'The HTTP status of a healthy server, or a list such as `200-204,301`. The default is 200.'}
         servers: {type: array, maxItems: 100, description: The servers. Those of one region form a pool., items: {$ref: '#/components/schemas/ServerOutline'}}
         failover: {type: boolean, description: 'Use the regions in the order given, instead of the nearest.'}
         zone: {type: string, description: 'The zone to create if none contains the name. The default is the name''s parent, unless that is a public suffix.'}
@@ -9342,6 +9343,7 @@ components:
         address: {type: string, description: 'For `replaceServer` and `removeServer`: an IP address, a hostname, or addresses joined by `+`. A replacement keeps the addresses that are not named here; a removal takes the whole server.'}
         newAddress: {type: string, description: 'For `replaceServer`: what takes the place of `address`, in the same forms.'}
         check: {type: string, description: 'For `updateService`: the new `https`, `http` or `tcp` URL to check.'}
+        status: {type: string, description: 'With `check`: the HTTP status of a healthy server, or a list such as `200-204,301`. Without it, the monitor keeps its own.'}
         ttl: {type: integer, format: uint32, x-go-type: '*uint32', description: 'For `updateService`: the new TTL in seconds. A range keeps its minimum if it can.'}
         keepRecords: {type: boolean, description: 'For `deleteService`: write its current answers into the zone.'}
         force: {type: boolean, description: 'Allow changing objects that have an owner, and deleting many endpoints at once.'}

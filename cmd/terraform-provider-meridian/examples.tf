@@ -30,11 +30,9 @@ resource "meridian_provider" "aws" {
 }
 
 resource "meridian_monitor" "web" {
-  name             = "web"
-  https            = { host = "www.example.com", path = "/healthz" }
-  interval         = "5s"
-  confirm          = "1s"
-  max_failure_rate = "20%"
+  name     = "web"
+  https    = { host = "www.example.com", path = "/healthz" }
+  interval = "5s"
 
   lifecycle {
     create_before_destroy = true
@@ -75,10 +73,8 @@ resource "meridian_template" "nearest" {
 }
 
 resource "meridian_service" "www" {
-  name        = "www.${meridian_zone.main.id}"
-  ttl         = 30
-  last_resort = "responsive"
-  steer       = { template = meridian_template.nearest.id }
+  name  = "www.${meridian_zone.main.id}"
+  steer = { template = meridian_template.nearest.id }
 }
 
 resource "meridian_place" "office" {

@@ -73,7 +73,6 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 		if name := w.planned.text("provider_name"); r.Name == "region" && name != w.prior.text("provider_name") {
 			r.session.pending.Store(objectKey{regionOfProvider, name}, true)
 		}
-		r.adviseMonitor(w, &res.Diagnostics)
 		r.warnOfHiddenRecords(ctx, w, &res.Diagnostics)
 		r.warnOfDrains(ctx, w, &res.Diagnostics)
 		r.preview(ctx, w, &res.Diagnostics)

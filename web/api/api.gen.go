@@ -1663,7 +1663,7 @@ type ConditionState struct {
 
 // Config The whole configuration, which all nodes share. Every key is optional.
 //
-// Examples: {"monitors":[{"confirm":"1s","https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","maxFailureRate":"20%","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
+// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
 type Config struct {
 	// DrillPlans Drills to run on demand or on a schedule.
 	DrillPlans []DrillPlan `json:"drillPlans,omitempty,omitzero"`
@@ -1721,7 +1721,7 @@ type Config struct {
 type ConfigPut struct {
 	// Document The whole configuration, which all nodes share. Every key is optional.
 	//
-	// Examples: {"monitors":[{"confirm":"1s","https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","maxFailureRate":"20%","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
+	// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
 	Document Config `json:"document"`
 
 	// Force Allow deleting more than 10 objects or 20% of a kind, whichever is larger.
@@ -3680,6 +3680,9 @@ type EditOutline struct {
 
 	// Services The services to edit. Without any, `replaceServer` and `removeServer` edit every pool that has the address.
 	Services []string `json:"services,omitempty,omitzero"`
+
+	// Status With `check`: the HTTP status of a healthy server, or a list such as `200-204,301`. Without it, the monitor keeps its own.
+	Status string `json:"status,omitempty,omitzero"`
 
 	// Ttl For `updateService`: the new TTL in seconds. A range keeps its minimum if it can.
 	Ttl *uint32 `json:"ttl,omitempty,omitzero"`
@@ -5683,7 +5686,7 @@ type MongoDBCheckTls string
 // From feature level 17, `confirm: off` and `maxFailureRate: off` end the advice to set those keys. `false` is read as `off`.
 // Every probe opens a new connection, and its error message never quotes the server's response or a credential.
 //
-// Examples: {"confirm":"1s","https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","maxFailureRate":"20%","name":"web"}
+// Examples: {"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}
 type Monitor struct {
 	// Cassandra Runs a query on Cassandra or ScyllaDB.
 	//
@@ -5845,7 +5848,7 @@ type MonitorResume string
 
 // MonitorList All monitors.
 //
-// Examples: {"items":[{"confirm":"1s","https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","maxFailureRate":"20%","name":"web"}]}
+// Examples: {"items":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}]}
 type MonitorList struct {
 	// Items Sorted by name.
 	Items []Monitor `json:"items"`
@@ -6196,7 +6199,7 @@ type ObjectPut struct {
 	// From feature level 17, `confirm: off` and `maxFailureRate: off` end the advice to set those keys. `false` is read as `off`.
 	// Every probe opens a new connection, and its error message never quotes the server's response or a credential.
 	//
-	// Examples: {"confirm":"1s","https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","maxFailureRate":"20%","name":"web"}
+	// Examples: {"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}
 	Monitor *Monitor `json:"monitor,omitempty,omitzero"`
 
 	// Notification A destination for notifications. Set exactly one of `webhook`, `slack`, `pagerduty`, `alertmanager`, `email`, `teams` and `discord`.
@@ -9170,6 +9173,9 @@ type ServiceOutline struct {
 	// Servers The servers. Those of one region form a pool.
 	Servers []ServerOutline `json:"servers"`
 
+	// Status The HTTP status of a healthy server, or a list such as `200-204,301`. The default is 200.
+	Status string `json:"status,omitempty,omitzero"`
+
 	// Zone The zone to create if none contains the name. The default is the name's parent, unless that is a public suffix.
 	Zone string `json:"zone,omitempty,omitzero"`
 }
@@ -9199,7 +9205,7 @@ type ServiceSuggestion struct {
 
 	// Document The new objects.
 	//
-	// Examples: {"monitors":[{"confirm":"1s","https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","maxFailureRate":"20%","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
+	// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
 	Document Config `json:"document"`
 
 	// Name The service's name in its stored form.
@@ -16054,9 +16060,9 @@ type ClientInterface interface {
 	// Corresponds with POST /suggestions/edit (the `SuggestEdit` operationId).
 	SuggestEdit(ctx context.Context, body SuggestEditJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// SuggestMonitor Read the recommended settings of a monitor
+	// SuggestMonitor Read the monitor that a form starts from
 	//
-	// These are not the defaults, so a monitor must spell them out.
+	// It has the settings that `meridian service create` writes at the cluster's feature level.
 	//
 	// Corresponds with GET /suggestions/monitor (the `SuggestMonitor` operationId).
 	SuggestMonitor(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -21274,9 +21280,9 @@ func (c *Client) SuggestEdit(ctx context.Context, body SuggestEditJSONRequestBod
 	return c.Client.Do(req)
 }
 
-// SuggestMonitor Read the recommended settings of a monitor
+// SuggestMonitor Read the monitor that a form starts from
 //
-// These are not the defaults, so a monitor must spell them out.
+// It has the settings that `meridian service create` writes at the cluster's feature level.
 //
 // Corresponds with GET /suggestions/monitor (the `SuggestMonitor` operationId).
 func (c *Client) SuggestMonitor(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {

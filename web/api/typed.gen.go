@@ -3621,9 +3621,9 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /suggestions/edit (the `SuggestEdit` operationId).
 	SuggestEditWithResponse(ctx context.Context, body SuggestEditJSONRequestBody, reqEditors ...RequestEditorFn) (*SuggestEditResponse, error)
 
-	// SuggestMonitorWithResponse Read the recommended settings of a monitor
+	// SuggestMonitorWithResponse Read the monitor that a form starts from
 	//
-	// These are not the defaults, so a monitor must spell them out.
+	// It has the settings that `meridian service create` writes at the cluster's feature level.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -21196,9 +21196,9 @@ func (c *ClientWithResponses) SuggestEditWithResponse(ctx context.Context, body 
 	return ParseSuggestEditResponse(rsp)
 }
 
-// SuggestMonitorWithResponse Read the recommended settings of a monitor
+// SuggestMonitorWithResponse Read the monitor that a form starts from
 //
-// These are not the defaults, so a monitor must spell them out.
+// It has the settings that `meridian service create` writes at the cluster's feature level.
 //
 // Returns a wrapper object for the known response body format(s).
 //

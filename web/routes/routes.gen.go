@@ -440,7 +440,7 @@ type ServerInterface interface {
 	// SuggestEdit Build the change that adds, replaces or removes a server, or updates or deletes a service
 	// (POST /suggestions/edit)
 	SuggestEdit(c *gin.Context)
-	// SuggestMonitor Read the recommended settings of a monitor
+	// SuggestMonitor Read the monitor that a form starts from
 	// (GET /suggestions/monitor)
 	SuggestMonitor(c *gin.Context)
 	// SuggestNameservers Build the correction of the zones' nameservers

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
@@ -49,7 +50,7 @@ func TestWebhookMakesMonitors(t *testing.T) {
 	w.wantChecks("https :443/healthz")
 
 	made := w.madeMonitors()[0]
-	want, _, _ := monitor.ForURL("https://app.example.com/healthz")
+	want, _, _ := monitor.ForURL("https://app.example.com/healthz", feature.Latest)
 	want.Name, want.Owner = made.Name, made.Owner
 	if got, want := mustJSON(t, made), mustJSON(t, want); got != want {
 		t.Errorf("the monitor is %s, want %s", got, want)
@@ -68,6 +69,34 @@ func TestWebhookMakesMonitors(t *testing.T) {
 	w.wantChecks()
 	eu.wantWarnings()
 	us.wantWarnings()
+}
+
+func TestWebhookKeepsItsMonitorAcrossTheSafeDefaults(t *testing.T) {
+	t.Parallel()
+	const check = "check=http://app.example.com:8080/"
+	w := newWebhookFixture(t)
+	w.node.SetFeature(feature.SafeDefaults - 1)
+	eu, us := newCheckingCluster(w, "monitor/app-*"), newCheckingCluster(w, "monitor/app-*")
+	eu.sync(appRecord("192.0.2.7", "region=eu-central", check))
+	before := mustJSON(t, w.madeMonitors())
+	if want := `"host":"app.example.com"},"interval":"5s","confirm":"1s","maxFailureRate":"20%"}`; !strings.Contains(before, want) {
+		t.Errorf("below the level, the monitors are %s, want %s", before, want)
+	}
+
+	w.node.SetFeature(feature.SafeDefaults)
+	eu.sync(appRecord("192.0.2.9", "region=eu-central", check))
+	us.sync(webhookRecord("app2", "A", "192.0.2.8", "region=us-east", check))
+	us.wantWarnings()
+	if after := mustJSON(t, w.madeMonitors()); after != before {
+		t.Errorf("the monitors are %s, want %s", after, before)
+	}
+
+	us.sync()
+	eu.sync()
+	eu.sync(appRecord("192.0.2.9", "region=eu-central", check))
+	if got, want := mustJSON(t, w.madeMonitors()), `"host":"app.example.com:8080"},"interval":"5s"}`; !strings.Contains(got, want) {
+		t.Errorf("the new monitors are %s, want %s", got, want)
+	}
 }
 
 func mustJSON(t *testing.T, v any) string {

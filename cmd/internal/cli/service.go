@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -18,8 +19,9 @@ import (
 )
 
 const (
-	checkUsage = "https://, http:// or tcp:// `URL` that a healthy server answers"
-	placeUsage = "a region's airport code, cloud region, city (\"Portland, OR\") or LAT,LON, as `REGION=PLACE`"
+	checkUsage  = "https://, http:// or tcp:// `URL` that a healthy server answers"
+	statusUsage = "HTTP `STATUS` of a healthy server, or a list such as 200-204,301"
+	placeUsage  = "a region's airport code, cloud region, city (\"Portland, OR\") or LAT,LON, as `REGION=PLACE`"
 )
 
 func serviceCommand(g *cmdutil.GlobalFlags) *cobra.Command {
@@ -52,18 +54,18 @@ func serviceCreateCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 		Short: "Create a service with its regions, monitor and pools",
 		Long: `Create a DNS name that sends each client to the nearest healthy server, or with --failover
 to the first healthy region in the order given. The nodes probe the servers first. Then one
-change creates everything, with the recommended settings. No existing object is changed.
+change creates everything. No existing object is changed.
 
-The monitor gets interval 5s, timeout 2.5s, fall 3, rise 2, confirm 1s and maxFailureRate
-20%. The service gets a TTL of 30 and lastResort: responsive. A monitor or pool whose name
-is taken gets a number.
+The monitor gets an interval of 5s, and all else has its default. A monitor or pool whose
+name is taken gets a number.
 
 To keep your DNS provider, choose a name in a new subdomain, such as www.gtm.example.com.
 If no zone contains the name, one is created too; on a terminal, you are asked first. The
 command prints the records to add at the provider.
 
 Probes go to each server's address, ask for the host and path of --check, and expect status
-200. That host is the name that clients type, and that the servers' certificates have.
+200, or that of --status. The host is the name that clients type, and that the servers'
+certificates have.
 
 A comma separates servers. Join the addresses of one server with "+", as in
 us-east=192.0.2.10+2001:db8::10. Each is probed, and one drain covers them all.
@@ -86,6 +88,7 @@ is a cloud region, an airport code or a city, or else from its server's address.
 
 	f := c.Flags()
 	f.StringVar(&o.outline.Check, "check", "", checkUsage)
+	f.StringVar(&o.outline.Status, "status", "", statusUsage+" (default 200)")
 	f.StringArrayVar(&o.servers, "server", nil, "a server to send clients to: its region and its IP address, IPV4+IPV6 or hostname, as `REGION=ADDRESS`; repeatable")
 	f.BoolVar(&o.outline.Failover, "failover", false, "use the regions in the order given, instead of the nearest")
 	f.StringArrayVar(&o.places, "place", nil, placeUsage)
@@ -173,7 +176,7 @@ func (o *serviceOptions) create(cmd *cobra.Command, g *cmdutil.GlobalFlags) erro
 	cmdutil.PrintWarnings(progress, warnings)
 	if !o.noProbe {
 		if err := c.Probe(ctx, progress, "created", "Correct --check or --server. If no clients use this name yet, you can pass --no-probe"); err != nil {
-			return err
+			return withStatusAdvice(err, c.Trial)
 		}
 	}
 
@@ -199,7 +202,20 @@ func (o *serviceOptions) create(cmd *cobra.Command, g *cmdutil.GlobalFlags) erro
 	return nil
 }
 
-// verdictWait limits the wait for the first verdicts, which usually come within the recommended monitor's interval.
+// otherSuccess matches the detail of a check that failed with a status which usually means success.
+var otherSuccess = regexp.MustCompile(`\bstatus (2\d\d), expected (\d[-\d]*(?: or \d[-\d]*)*)`)
+
+// withStatusAdvice adds to the error of a trial how to accept such a status, if a server answered with one.
+func withStatusAdvice(err error, trial api.Trial) error {
+	for _, c := range trial.Checks {
+		if m := otherSuccess.FindStringSubmatch(c.Detail); m != nil && c.Blocking {
+			return fmt.Errorf("%w\nIf status %s means that a server is healthy, pass --status %s,%[2]s", err, m[1], strings.ReplaceAll(m[2], " or ", ","))
+		}
+	}
+	return err
+}
+
+// verdictWait limits the wait for the first verdicts, which usually come within the new monitor's interval.
 const verdictWait = 8 * time.Second
 
 // awaitVerdicts waits until the servers of the pools that edits have added are no longer of unknown health, since a

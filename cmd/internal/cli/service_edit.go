@@ -90,6 +90,9 @@ func (e *serviceEdit) run(cmd *cobra.Command, g *cmdutil.GlobalFlags) (err error
 		fmt.Fprintln(progress, "The servers were not probed, because the change needs a review first.")
 	default:
 		if err := e.Probe(ctx, progress, "changed", e.probeAdvice()); err != nil {
+			if e.outline.Check != "" {
+				return withStatusAdvice(err, e.Trial)
+			}
 			return err
 		}
 	}
@@ -136,7 +139,7 @@ func movesAtOnce(e api.Effect) bool { return e.AtFirst == nil || e.AtFirst.Moved
 func (e *serviceEdit) build(ctx context.Context, g *cmdutil.GlobalFlags) error {
 	s, r, err := cmdutil.Decode[api.EditSuggestion](cmdutil.ReadResponse(e.Conn.SuggestEdit(ctx, e.outline)))
 	if err != nil {
-		flags := map[string]string{"check": "--check", "place": cmdutil.OutlineFlags["place"], "pool": "--pool", "failover": "--failover"}
+		flags := map[string]string{"check": "--check", "status": "--status", "place": cmdutil.OutlineFlags["place"], "pool": "--pool", "failover": "--failover"}
 		if len(e.outline.Services) == 0 {
 			flags["services"] = "--service"
 		}

@@ -33,8 +33,9 @@ func serviceUpdateCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 		Long: `Change what a service's health check asks for, or how long resolvers cache its answers.
 The nodes first try the new check on its servers.
 
---check sets the protocol, host, port and path. The monitor keeps its other settings. If
-other services use it for pools of their own, they keep it, and this service gets a copy.
+--check sets the protocol, host, port and path, and --status the status to expect. The
+monitor keeps its other settings. If other services use it for pools of their own, they
+keep it, and this service gets a copy.
 Services that share a pool also share its check; the command names them.
 A service with several monitors must be edited by hand.
 
@@ -61,6 +62,7 @@ To see the current settings, use meridian service list and meridian get monitors
 	}
 
 	c.Flags().StringVar(&e.outline.Check, "check", "", checkUsage)
+	c.Flags().StringVar(&e.outline.Status, "status", "", "with --check: "+statusUsage)
 	c.Flags().StringVar(&ttl, "ttl", "", "how many `SECONDS` resolvers may cache an answer; the maximum, if the service has a range")
 	e.addFlags(c, g)
 	return c

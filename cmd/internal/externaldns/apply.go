@@ -82,7 +82,7 @@ func (p *Provider) write(ctx context.Context, changes []*nameChange, in planInte
 	if err := p.mirror.refresh(ctx); err != nil || len(changes) == 0 {
 		return nil, err
 	}
-	if err := p.mirror.refreshOwner(ctx); err != nil {
+	if err := p.mirror.refreshLevel(ctx); err != nil {
 		return nil, err
 	}
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
@@ -21,7 +22,7 @@ func (p *Provider) CreateMonitors(allowed bool) { p.mirror.createsMonitors = all
 // checkMistake says why the provider cannot follow a record's webhook-check, or returns "".
 func (m *mirror) checkMistake(r record) string {
 	url := r.property(checkProperty)
-	_, _, err := monitor.ForURL(url)
+	_, _, err := monitor.ParseURL(url)
 	switch {
 	case url == "":
 	case !m.createsMonitors:
@@ -40,7 +41,7 @@ func (m *mirror) checkMistake(r record) string {
 
 // monitorStem returns the end of the name of the monitor for a URL. A scope's prefix may come before it.
 func monitorStem(url string) string {
-	check, _, _ := monitor.ForURL(url) // an invalid one is reported when its monitor is made
+	check, _, _ := monitor.ParseURL(url) // an invalid one is reported when its monitor is made
 	sum := sha256.Sum256([]byte(check.Fingerprint()))
 	return fmt.Sprintf("%s-%x", ownerName, sum[:6])
 }
@@ -67,7 +68,7 @@ func (m *mirror) monitorInUse(r record) string {
 // wantedMonitor returns the monitor for a URL. It fails if the token's scopes allow none, or if its name is taken by a
 // monitor that checks something else.
 func (m *mirror) wantedMonitor(url string) (monitor.Monitor, error) {
-	want, _, err := monitor.ForURL(url)
+	want, _, err := monitor.ForURL(url, m.level)
 	if err != nil {
 		return want, err
 	}
@@ -79,16 +80,19 @@ func (m *mirror) wantedMonitor(url string) (monitor.Monitor, error) {
 	}
 
 	want.Name, want.Owner = names[0], m.owner
-	if old := m.monitors[want.Name]; old != nil && (policy.OwnerName(old.Owner) != ownerName || !sameProbe(*old, want)) {
+	if old := m.monitors[want.Name]; old != nil && (policy.OwnerName(old.Owner) != ownerName || !probesURL(*old, url)) {
 		return want, fmt.Errorf("monitor %s exists, but is not what webhook-check asks for; undo the change to it, or name it in webhook-monitor", want.Name)
 	}
 	return want, nil
 }
 
-// sameProbe reports whether two monitors send the same probe, at whatever rate.
-func sameProbe(a, b monitor.Monitor) bool {
-	a, b = a.WithDefaults(), b.WithDefaults()
-	return a.Fingerprint() == b.Fingerprint()
+// probesURL reports whether a monitor sends the probe for a valid URL, at whatever rate. Its host may lack the port, as
+// in those that were made below feature.SafeDefaults.
+func probesURL(m monitor.Monitor, url string) bool {
+	probe := func(m monitor.Monitor) string { return new(m.WithDefaults()).Fingerprint() }
+	withPort, _, _ := monitor.ForURL(url, feature.SafeDefaults)
+	withoutPort, _, _ := monitor.ParseURL(url)
+	return probe(m) == probe(withPort) || probe(m) == probe(withoutPort)
 }
 
 // monitorFor returns the name of a record's monitor, and adds that to the batch if it is to be made.
@@ -137,7 +141,7 @@ func (b *batchBuilder) abandonedMonitors(pools map[string]*policy.Pool) []string
 
 // mayDelete reports whether a monitor is the provider's, and its token would be allowed to delete it.
 func (m *mirror) mayDelete(check *monitor.Monitor) bool {
-	return policy.OwnerName(check.Owner) == ownerName && m.scopes.Allow(nil, "monitor/"+check.Name) && check.ExceedsScope() == nil
+	return policy.OwnerName(check.Owner) == ownerName && m.scopes.Allow(nil, "monitor/"+check.Name) && check.ExceedsScope(m.level) == nil
 }
 
 // monitorsIn returns the monitors that a pool or its endpoints name, with repetitions. pool may be nil.

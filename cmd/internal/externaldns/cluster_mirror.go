@@ -19,6 +19,7 @@ type mirror struct {
 	zoneFilter  []string      // zones to manage; empty for all
 	sharedPools []string      // pools that any name may add to
 	scopes      policy.Scopes // scopes of the provider's token
+	level       int           // the cluster's feature level, or a lower one; 0 if unknown
 	owner       *string       // for what the provider creates; nil until the cluster has feature.Owners
 
 	createsMonitors bool // records may have webhook-check

@@ -16,19 +16,21 @@ const ownerName = "external-dns"
 // isForeign reports whether an owner field names somebody other than the provider.
 func isForeign(owner *string) bool { return owner != nil && *owner != ownerName }
 
-// refreshOwner makes the provider mark what it creates, once the cluster's feature level allows that. The level never
-// falls.
-func (m *mirror) refreshOwner(ctx context.Context) error {
-	if m.owner != nil {
+// refreshLevel reads the cluster's feature level, and makes the provider mark what it creates once that allows it. The
+// level never falls.
+func (m *mirror) refreshLevel(ctx context.Context) error {
+	if m.level >= feature.SafeDefaults {
 		return nil
 	}
 
 	var status struct{ Feature struct{ Level int } }
 	_, err := m.cluster.Get(ctx, "/cluster", &status)
-	if status.Feature.Level == 0 {
+	if status.Feature.Level == 0 && m.owner == nil { // later, an outdated level does no harm
 		return err
 	}
-	if status.Feature.Level >= feature.Owners {
+
+	m.level = max(m.level, status.Feature.Level)
+	if m.level >= feature.Owners {
 		m.owner = new(ownerName)
 	}
 	return nil

@@ -62,7 +62,7 @@ const onlyExampleCom = `server:
   local-zone: "example.com." transparent
 `
 
-// createService creates a service with the recommended settings. Its regions are its own, so that one service's failure
+// createService creates a service with the command. Its regions are its own, so that one service's failure
 // does not speed up the probes of another.
 func (l *lab) createService(label string, primary, standby *server) (name string) {
 	name = label + ".example.com"

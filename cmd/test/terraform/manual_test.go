@@ -51,7 +51,7 @@ output "data" {
 
 	// Nothing runs at the example's addresses. Both get the same probe on loopback, so that neither is more responsive.
 	s.edit(`confirm          = "1s"`, `confirm = "1s"`+"\n"+`target = { address = "127.0.0.1", port = 1 }`)
-	contains(t, s.apply(), "8 added", "!would refuse", "!recommended", "ns1.example.net,ns2.example.net,ns3.example.net unsigned a")
+	contains(t, s.apply(), "8 added", "!would refuse", "ns1.example.net,ns2.example.net,ns3.example.net unsigned a")
 	s.planIsEmpty()
 	awaitAnswer(t, c, 0, us)
 	awaitAnswer(t, c, 1, eu)

@@ -19,7 +19,7 @@ func runCLI(c *harness.Cluster, args ...string) string {
 	return string(out)
 }
 
-func TestAdviceOnMonitors(t *testing.T) {
+func TestMonitorSettingsCanBeOff(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, nil)
 	s := newStack(t, c)
@@ -28,11 +28,6 @@ resource "meridian_monitor" "bare" {
   name = "bare"
   tcp  = { port = 1 }
 }
-resource "terraform_data" "port" { input = 2 }
-resource "meridian_monitor" "late" {
-  name = "late"
-  tcp  = { port = terraform_data.port.output }
-}
 resource "meridian_monitor" "chosen" {
   name             = "chosen"
   tcp              = { port = 3 }
@@ -40,10 +35,8 @@ resource "meridian_monitor" "chosen" {
   confirm          = "off"
   max_failure_rate = false
 }`)
-	contains(t, s.planHasChanges(), "The monitor bare takes up to 35s", `make that 11s, and move those clients: interval = "5s" confirm = "1s" max_failure_rate = "20%"`,
-		"!monitor chosen", "!monitor late")
-	contains(t, s.apply(), "The monitor late takes up to 35s")
-	contains(t, s.planIsEmpty(), "!recommended")
+	contains(t, s.apply(), "2 added", "!Warning")
+	s.planIsEmpty()
 
 	s.write(runCLI(c, "get", "config", "-o", "hcl"))
 	contains(t, s.file("main.tf"), `confirm = "off"`, `max_failure_rate = "off"`)

@@ -87,6 +87,9 @@ func HTTPStatuses(list ...int) []StatusRange {
 // Has reports whether the status is in the range.
 func (r StatusRange) Has(status int) bool { return r.low <= status && status <= r.high }
 
+// IsValid reports whether the range is in order, and holds only statuses that HTTP has.
+func (r StatusRange) IsValid() bool { return 100 <= r.low && r.low <= r.high && r.high <= 599 }
+
 // String formats the range as "200" or "200-299".
 func (r StatusRange) String() string {
 	if r.low == r.high {

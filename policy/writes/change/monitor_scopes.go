@@ -25,13 +25,13 @@ func (tx *txn) checkScopedMonitors(before *policy.State) error {
 		}
 
 		changed[name] = true
-		if was != nil && was.Spec.ExceedsScope() != nil {
+		if was != nil && was.Spec.ExceedsScope(tx.Feature) != nil {
 			return apierr.Errorf(apierr.Forbidden, "monitor %s %s, and a scope covers only monitors like those of service create --check; "+
-				"give your pools another monitor, or have someone without scopes make the change", name, strings.Join(was.Spec.ExceedsScope(), " and "))
+				"give your pools another monitor, or have someone without scopes make the change", name, strings.Join(was.Spec.ExceedsScope(tx.Feature), " and "))
 		}
-		if is != nil && is.Spec.ExceedsScope() != nil {
+		if is != nil && is.Spec.ExceedsScope(tx.Feature) != nil {
 			return apierr.Errorf(apierr.Forbidden, "with this change, monitor %s %s, and a scope allows only what service create --check writes, at no faster rate; "+
-				"leave that out, or have someone without scopes make the change", name, strings.Join(is.Spec.ExceedsScope(), " and "))
+				"leave that out, or have someone without scopes make the change", name, strings.Join(is.Spec.ExceedsScope(tx.Feature), " and "))
 		}
 	}
 	if len(changed) == 0 {

@@ -113,6 +113,25 @@ func TestMonitorScopeAllowsNothingElse(t *testing.T) {
 	}
 }
 
+func TestMonitorScopeFollowsServiceCreateAtItsLevel(t *testing.T) {
+	write := func(cl *testCluster, settings string) Change {
+		return asShop(monitorWrites(t, cl.s, "{name: shop-new, "+settings+"}")[0])
+	}
+
+	for settings, key := range map[string]string{
+		"http: {port: 81, host: 'shop.example.com:81'}, interval: 5s": "http.host",
+		"https: {status: [200, 204]}, confirm: off":                   "https.status",
+	} {
+		cl := startTwoTeams(t).withLevel(feature.SafeDefaults - 1)
+		cl.rejectChange(apierr.Forbidden, "sets "+key, write(cl, settings))
+		cl.withLevel(feature.SafeDefaults).acceptChange(write(cl, settings))
+	}
+
+	cl := startTwoTeams(t).withLevel(feature.SafeDefaults)
+	cl.rejectChange(apierr.Forbidden, "sets http.host", write(cl, "http: {port: 81, host: 'shop.example.com:82'}"))
+	cl.rejectChange(apierr.Forbidden, "sets http.status", write(cl, "http: {status: [101]}"))
+}
+
 func TestMonitorScopeReachesNoOtherTeam(t *testing.T) {
 	cl := startTwoTeams(t)
 	for name, want := range map[string]string{

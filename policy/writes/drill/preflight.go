@@ -82,9 +82,6 @@ const (
 	// CheckUnseen always passes. It says which errors the drill cannot see.
 	CheckUnseen = "unseen-errors"
 
-	// CheckSettings warns if a monitor of a target leaves out `confirm` or `maxFailureRate`.
-	CheckSettings = "monitor-settings"
-
 	// CheckBypass warns if a host or zone of the affected services
 	// [no longer leads to Meridian](/docs/operate/troubleshooting#clients-bypass-meridian).
 	CheckBypass = "bypass"

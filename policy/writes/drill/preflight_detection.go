@@ -35,16 +35,6 @@ func checkDetection(s *policy.State, p *policy.DrillPlan, add func(name, result 
 	}
 }
 
-// SettingsChecks returns the advice on the monitors of the plan's endpoints, if there is any. Only the leader runs it, so
-// that the advice can change without a feature level.
-func SettingsChecks(s *policy.State, p *policy.DrillPlan) []policy.DrillCheck {
-	text := monitor.Reminder(affectedMonitors(s, p))
-	if text == "" {
-		return nil
-	}
-	return []policy.DrillCheck{{Name: CheckSettings, Result: policy.CheckWarn, Text: text}}
-}
-
 // affectedMonitors returns the monitors of the plan's endpoints, in the order of their first use.
 func affectedMonitors(s *policy.State, p *policy.DrillPlan) (list []*monitor.Monitor) {
 	affected, seen := affectedEndpoints(s, p), map[string]bool{}

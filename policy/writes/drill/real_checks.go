@@ -15,7 +15,6 @@ import (
 // rehearsalChecks lists the checks that matter only to a drill, or that a real run makes in its own way.
 var rehearsalChecks = []string{
 	CheckBusy, CheckControl, CheckSafety, CheckDetection, CheckMajority, checkMonitors, CheckClients, CheckUnseen, CheckUnreported,
-	CheckSettings,
 }
 
 // RealChecks turns the preflight checks of a drill into those of a real run. They only warn, except for the one that

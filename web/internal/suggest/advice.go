@@ -13,11 +13,12 @@ import (
 // maxAdvice is how many monitors get a line of their own.
 const maxAdvice = 20
 
-// FailoverNotes says how long each monitor that a change creates takes to fail over, and what it could gain.
+// FailoverNotes says how long each monitor that a change creates takes to fail over.
 func FailoverNotes(before, after *policy.State) (list []string) {
 	for _, name := range after.Monitors.Touched(before.Monitors) {
 		if o := after.Monitors.Ref(name); o != nil && o.Spec.Signal == nil && !before.Monitors.Has(name) {
-			list = append(list, o.Spec.Advice().String())
+			list = append(list, fmt.Sprintf("monitor %s takes up to %s to fail over new connections, plus the TTL",
+				name, after.Monitor(name).DetectionTime(1).Brief()))
 		}
 	}
 	return limitAdvice(list, "%d more monitors are new; meridian describe monitor/NAME shows their times")

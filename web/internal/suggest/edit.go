@@ -41,7 +41,7 @@ var actions = map[string]struct {
 	"addServer":     {(*editor).addServers, true, []string{"servers", "pool", "failover"}},
 	"replaceServer": {(*editor).replaceServer, false, []string{"address", "newAddress"}},
 	"removeServer":  {(*editor).removeServer, false, []string{"address"}},
-	"updateService": {(*editor).updateServices, true, []string{"check", "ttl"}},
+	"updateService": {(*editor).updateServices, true, []string{"check", "status", "ttl"}},
 	"deleteService": {(*editor).deleteServices, true, []string{"keepRecords"}},
 }
 
@@ -84,7 +84,8 @@ func (ed *editor) readOutline() {
 
 	given := map[string]bool{
 		"servers": len(in.Servers) > 0, "pool": in.Pool != "", "failover": in.Failover, "address": in.Address != "",
-		"newAddress": in.NewAddress != "", "check": in.Check != "", "ttl": in.Ttl != nil, "keepRecords": in.KeepRecords,
+		"newAddress": in.NewAddress != "", "check": in.Check != "", "status": in.Status != "", "ttl": in.Ttl != nil,
+		"keepRecords": in.KeepRecords,
 	}
 	for _, field := range sortedKeys(given) {
 		if given[field] && !slices.Contains(action.fields, field) {
@@ -247,7 +248,7 @@ func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys
 // keepsMonitor reports whether an ID is that of a monitor which the caller's scopes do not cover, and says so.
 func (ed *editor) keepsMonitor(id string) bool {
 	name, isMonitor := strings.CutPrefix(id, "monitor/")
-	if !isMonitor || len(ed.Scopes) == 0 || (ed.Scopes.Allow(ed.State, id) && ed.State.Monitors.Ref(name).Spec.ExceedsScope() == nil) {
+	if !isMonitor || len(ed.Scopes) == 0 || (ed.Scopes.Allow(ed.State, id) && ed.State.Monitors.Ref(name).Spec.ExceedsScope(ed.State.Feature) == nil) {
 		return false
 	}
 

@@ -111,7 +111,7 @@ func encode(v any) string {
 func outline(line string) api.EditOutline {
 	words := strings.Fields(line)
 	in := api.EditOutline{Action: words[0]}
-	fields := map[string]*string{"old": &in.Address, "new": &in.NewAddress, "check": &in.Check, "pool": &in.Pool}
+	fields := map[string]*string{"old": &in.Address, "new": &in.NewAddress, "check": &in.Check, "status": &in.Status, "pool": &in.Pool}
 	flags := map[string]*bool{"force": &in.Force, "failover": &in.Failover, "keep": &in.KeepRecords}
 	for _, word := range words[1:] {
 		switch key, value, ok := strings.Cut(word, "="); {
@@ -135,6 +135,14 @@ func www(settings string) string { return "services: [{name: www.example.com, " 
 func europe(endpoints string) string {
 	return "pools: [{name: www-eu, region: eu, monitor: web, endpoints: [" + endpoints + "]}]\n"
 }
+
+func webOn81(host string) string {
+	return "monitors: [{name: web, http: {port: 81, path: /up, host: '" + host + "'}}]"
+}
+
+// spelledOut has a monitor as "service create" wrote it below level 21.
+const spelledOut = `monitors: [{name: web, https: {port: 443, path: /, host: example.com},
+  interval: 5s, timeout: 2500ms, fall: 3, rise: 2, confirm: 1s, maxFailureRate: 20%}]`
 
 var (
 	dualStack = europe("{name: a, addresses: [192.0.2.3, '2001:db8::3']}")
@@ -174,6 +182,15 @@ func TestEdit(t *testing.T) {
 		{line: "updateService www check=https://example.com/up", want: "changes:0"},
 		{line: "updateService www api check=https://example.com/new", want: "!path:/up|contains:ok|interval:7s"},
 		{line: "updateService www check=https://example.com/new", want: "api-us,region:us,monitor:web|name:www,https:{path:/new|path:/up"},
+		{line: "updateService www api check=https://example.com/up status=200,204", want: "status:[200,204]"},
+		{line: "updateService www api check=https://example.com:8443/up", want: "host:example.com:8443"},
+		{line: "updateService www api check=https://example.com/", document: spelledOut, want: "changes:0"},
+		{line: "updateService www api check=http://example.com:81/up", document: webOn81("example.com"), want: "changes:0|without the port"},
+		{line: "updateService www api check=http://example.com:81/new", document: webOn81("example.com"), want: "path:/new,host:example.com}"},
+		{line: "updateService www api check=http://example.com:81/up", document: webOn81("example.com:81"), want: "changes:0|!without the port"},
+		{line: "updateService www api check=http://example.com/up", document: webOn81("example.com:81"), want: "http:{path:/up,host:example.com}"},
+		{line: "updateService www api check=http://:82/up", document: webOn81("example.com:81"), want: "host:example.com:82"},
+		{line: "updateService www api check=http://:82/up", document: webOn81("example.com"), want: "port:82,path:/up,host:example.com}"},
 		{line: "deleteService www", document: sharing, want: "deletes:[service/www.example.com,pool/www-eu]"},
 		{line: "deleteService www api", document: templated, want: "!pools:|!monitors:|!templates:|regions:"},
 		{line: "deleteService www keep", want: "plain records"},

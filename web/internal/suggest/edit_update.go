@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -14,7 +15,9 @@ import (
 
 // updateServices sets the health check and the TTL of the outline's services.
 func (ed *editor) updateServices() string {
-	if ed.outline.Check == "" && ed.outline.Ttl == nil {
+	if ed.outline.Check == "" && ed.outline.Status != "" {
+		ed.problems.Add("/status", "a status needs the URL to check; give that too, even if it stays the same")
+	} else if ed.outline.Check == "" && ed.outline.Ttl == nil {
 		ed.problems.Add("", "give a new URL to check, a new TTL, or both")
 	}
 
@@ -48,9 +51,8 @@ func (ed *editor) updateTTL(svc *policy.Service, ttl units.Seconds) {
 
 // updateChecks makes the pools of the services check the outline's URL.
 func (ed *editor) updateChecks() {
-	wanted, _, err := monitor.ForURL(ed.outline.Check)
-	if err != nil {
-		ed.problems.Add("/check", "%v", err)
+	wanted, _ := ed.monitorFor(ed.outline.Check, ed.outline.Status, &ed.problems)
+	if len(ed.problems) > 0 {
 		return
 	}
 
@@ -141,7 +143,8 @@ func (ed *editor) swapMonitor(pool *policy.Pool, from, to string) {
 	}
 }
 
-// withCheck returns m with the protocol, host, port and path of wanted. A URL without a hostname keeps the host.
+// withCheck returns m with the protocol, host, port and path of wanted. A URL without a hostname keeps the
+// host's name. If neither that nor the port changes, probes keep their Host header, with or without the port.
 func (ed *editor) withCheck(m monitor.Monitor, wanted *monitor.Monitor, svc *policy.Service) monitor.Monitor {
 	old, url := cmp.Or(m.HTTPS, m.HTTP), cmp.Or(wanted.HTTPS, wanted.HTTP)
 	if (old == nil && m.TCP == nil) || m.ObservesRoles() || m.Invert {
@@ -149,6 +152,7 @@ func (ed *editor) withCheck(m monitor.Monitor, wanted *monitor.Monitor, svc *pol
 		return m
 	}
 
+	oldPort := portOf(&m)
 	if m.Target != nil {
 		ed.warn("monitor %s keeps its target, which overrides where probes go", m.Name)
 	}
@@ -169,13 +173,27 @@ func (ed *editor) withCheck(m monitor.Monitor, wanted *monitor.Monitor, svc *pol
 
 	check := *cmp.Or(old, url)
 	check.Port, check.Path = url.Port, url.Path
-	if url.Host != "" && url.Host != strings.ReplaceAll(check.Host, "{service}", svc.ID()) {
-		if check.SNI == check.Host {
+	if strings.TrimSpace(ed.outline.Status) != "" {
+		check.Status = url.Status
+	}
+
+	name, port := check.SplitHost()
+	wantedName, wantedPort := url.SplitHost()
+	isNewPort := oldPort != portOf(wanted)
+	switch {
+	case wantedName != "" && wantedName != strings.ReplaceAll(name, "{service}", svc.ID()):
+		if check.SNI == check.Host || check.SNI == name {
 			check.SNI = "" // it follows the host
-		} else if check.SNI != "" && check.SNI != url.Host && wanted.HTTPS != nil {
+		} else if check.SNI != "" && check.SNI != wantedName && wanted.HTTPS != nil {
 			ed.warn("monitor %s keeps its sni, so it still expects a certificate for %s", m.Name, check.SNI)
 		}
 		check.Host = url.Host
+	case isNewPort && wantedName != "":
+		check.Host = joinHost(name, wantedPort)
+	case isNewPort && port == strconv.Itoa(oldPort):
+		check.Host = joinHost(name, strconv.Itoa(url.Port))
+	case port == "" && wantedPort != "":
+		ed.note("Monitor %s keeps its Host header without the port. To send that as clients do, set its host to %s.", m.Name, joinHost(name, wantedPort))
 	}
 
 	if wanted.HTTPS != nil {
@@ -194,4 +212,15 @@ func (ed *editor) withCheck(m monitor.Monitor, wanted *monitor.Monitor, svc *pol
 	check.TLSTrust, check.TLSCompat = monitor.TLSTrust{}, monitor.TLSCompat{}
 	m.HTTP = &check
 	return m
+}
+
+// portOf returns the port that a monitor probes.
+func portOf(m *monitor.Monitor) int { return new(m.WithDefaults()).Connection().Port }
+
+// joinHost returns a Host header. It leaves out a port of "" or "0".
+func joinHost(name, port string) string {
+	if port == "" || port == "0" {
+		return name
+	}
+	return name + ":" + port
 }

@@ -1,5 +1,5 @@
-// Package suggest builds ordinary services, monitors and zones with the recommended values, for the CLI and the UI. It
-// also builds later edits of their servers and nameservers, and advises on monitors that were written by hand. It changes
+// Package suggest builds ordinary services, monitors and zones, for the CLI and the UI. It also builds later
+// edits of their servers and nameservers, and comments on monitors that were written by hand. It changes
 // nothing. Start reading at [Service], [Edit] and [Nameservers].
 package suggest
 
@@ -21,14 +21,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 	"github.com/meridian-gtm/meridian/web/api"
 )
-
-// serviceTTL is the recommended TTL in seconds. Some resolvers ignore a shorter one.
-const serviceTTL = 30
-
-// recommendedService returns the recommended settings of a service. [monitor.Recommended] has those of its monitor.
-func recommendedService() policy.Service {
-	return policy.Service{TTL: &policy.TTL{Max: serviceTTL, Min: serviceTTL}, LastResort: &policy.LastResort{Mode: policy.ResortResponsive}}
-}
 
 // Cluster is what suggestions are based on.
 type Cluster struct {
@@ -64,10 +56,7 @@ func Service(c Cluster, in api.ServiceOutline) (*ServiceSuggestion, error) {
 	b.out.Warnings = []string{}
 
 	name := b.serviceName()
-	m, host, err := monitor.ForURL(in.Check)
-	if err != nil {
-		b.problems.Add("/check", "%v", err)
-	}
+	m, host := b.monitorFor(in.Check, in.Status, &b.problems)
 
 	if m.HTTPS != nil && host == "" {
 		b.warn("the URL to check has no hostname; unless each server has a certificate for its own address, " +
@@ -92,7 +81,7 @@ func Service(c Cluster, in api.ServiceOutline) (*ServiceSuggestion, error) {
 
 	b.out.Name = name.String()
 	b.out.Steps = append(b.out.Steps, aliasSteps(c.State, host, name, apex)...)
-	b.describeFailover(&m, sites)
+	b.describeFailover(new(m.AtLevel(b.State.Feature)), sites)
 	return &b.out, nil
 }
 
@@ -197,8 +186,11 @@ func (b *builder) addObjects(name, apex dnszone.Name, m monitor.Monitor, sites [
 		branches = append(branches, policy.Branch{Pool: pool.Name, Place: s.branchPlace})
 	}
 
-	svc := recommendedService()
-	svc.Name = name
+	svc := policy.Service{Name: name}
+	if b.State.Feature < feature.SafeDefaults {
+		spellOutDefaults(&svc, b.State.Feature)
+	}
+
 	switch {
 	case len(branches) == 1:
 		svc.Steer = branches[0].Steering
@@ -206,10 +198,6 @@ func (b *builder) addObjects(name, apex dnszone.Name, m monitor.Monitor, sites [
 		svc.Steer.Failover = branches
 	default:
 		svc.Steer.Nearest = branches
-	}
-
-	if b.State.Feature < feature.Responsive {
-		svc.LastResort = nil
 	}
 
 	// By default, regions with both families would take all clients from the others. A hostname can gain or lose a family.
@@ -233,7 +221,7 @@ func (b *builder) create(put map[string]any) {
 	b.out.Changes = append(b.out.Changes, map[string]any{"ifMatch": 0, "putObject": put})
 }
 
-// describeFailover notes where clients go, and how soon they leave a failed server.
+// describeFailover notes where clients go, and how soon they leave a failed server. m must have its defaults.
 func (b *builder) describeFailover(m *monitor.Monitor, sites []*site) {
 	var regions []string
 	var ipv4, addressed int
@@ -258,7 +246,7 @@ func (b *builder) describeFailover(m *monitor.Monitor, sites []*site) {
 		b.note("Clients go to the nearest healthy region.")
 	}
 
-	detection, ttl := m.DetectionTime(1), units.Duration(serviceTTL*time.Second)
+	detection, ttl := m.DetectionTime(1), units.Duration(policy.DefaultTTL*time.Second)
 	b.note("An automatic failover takes up to about %s for new connections: %s to detect the failure, and %s for cached answers to expire.",
 		(detection + ttl).Brief(), detection.Brief(), ttl.Brief())
 	b.note("Open connections stay on a failed server until one side closes them; %s.", seePrepare)

@@ -93,7 +93,7 @@ func DelegationHint(zone string) string {
 
 // OutlineFlags maps the fields of an outline to the flags that set them.
 var OutlineFlags = map[string]string{
-	"check": "--check", "servers": "--server", "address": "--server", "region": "--server", "place": "--place REGION=PLACE",
+	"check": "--check", "status": "--status", "servers": "--server", "address": "--server", "region": "--server", "place": "--place REGION=PLACE",
 	"zone": "--zone", "contact": "--contact", "nameservers": "--nameserver",
 }
 

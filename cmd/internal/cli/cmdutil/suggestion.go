@@ -25,6 +25,7 @@ type SuggestedBatch struct {
 	Fields  map[string]json.RawMessage // of the suggestion
 	body    []byte
 	Plan    api.ConfigResult
+	Trial   api.Trial    // the result of Probe
 	Rebuild func() error // optional: loads the suggestion anew
 }
 
@@ -82,6 +83,7 @@ func (b *SuggestedBatch) Probe(ctx context.Context, w io.Writer, participle, adv
 		}
 	}
 
+	b.Trial = trial
 	PrintTrial(w, &trial)
 	if trial.Ok {
 		return nil

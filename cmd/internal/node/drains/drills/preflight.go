@@ -27,7 +27,6 @@ func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, r *pol
 	}
 
 	list = append(list, env.checkBypasses(ctx, s, r)...)
-	list = append(list, drill.SettingsChecks(s, plan)...)
 
 	loads, clients := env.forecastCapacity(ctx, s, plan), env.CheckClients(s, r)
 	clients = slices.DeleteFunc(clients, func(c policy.DrillCheck) bool { return c.Name == loads.Name })

@@ -47,20 +47,19 @@ const forms: Form[] = [
   {
     list: 'services',
     lead: 'A service is a hostname whose traffic Meridian directs. DNS queries for that hostname get the addresses of your healthy servers.',
-    start: (config, _, recommended, level) => newService(config, recommended, level),
+    start: (config, _, starter, level) => newService(config, starter, level),
     fields: <ServiceForm />,
   },
   {
     list: 'pools',
     lead: 'A pool is a group of servers or load balancers that serve the same content.',
-    start: (config, _, recommended) =>
-      withMonitor(withEndpoint({ pools: [{ name: '' }] }, '/pools/0'), config, recommended),
+    start: (config, _, starter) => withMonitor(withEndpoint({ pools: [{ name: '' }] }, '/pools/0'), config, starter),
     fields: poolForm,
   },
   {
     list: 'monitors',
     lead: 'A monitor checks the health of the servers in the pools that use it.',
-    start: (config, _, recommended) => ({ monitors: [newMonitor(recommended, '', soleHost(config))] }),
+    start: (config, _, starter) => ({ monitors: [newMonitor(starter, '', soleHost(config))] }),
     fields: (
       <Section title="Monitor" at="/monitors/0">
         <MonitorFields at="/monitors/0" />

@@ -33,11 +33,11 @@ export function Editor(props: Props) {
   const { kind, name = '' } = props
   const config = useQuery(get('/config'))
   const zones = useQuery(get('/zones'))
-  const recommended = useQuery({ ...get('/suggestions/monitor'), staleTime: 'static' })
+  const starter = useQuery({ ...get('/suggestions/monitor'), staleTime: 'static' })
   const feature = useQuery({ ...clusterQuery, select: ({ body }) => ({ level: body.feature?.level ?? 0 }) })
   const path = `${kind?.path}/{name}` as '/pools/{name}' // all kinds have the same route
   const object = useQuery({ ...get(path, { params: { path: { name } } }), enabled: !!name, staleTime: 0 })
-  const waiting = [config, zones, recommended, feature, ...(name ? [object] : [])].find((q) => !q.data)
+  const waiting = [config, zones, starter, feature, ...(name ? [object] : [])].find((q) => !q.data)
   if (waiting)
     return (
       <Loaded<unknown> of={waiting} lines={8}>
@@ -55,7 +55,7 @@ export function Editor(props: Props) {
       current={{
         config: config.data!.body,
         zones: zones.data!.body.items.map((z) => z.name),
-        recommended: recommended.data!.body,
+        starter: starter.data!.body,
         level: feature.data!.level,
         stored,
         deleted,

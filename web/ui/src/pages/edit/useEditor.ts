@@ -34,7 +34,7 @@ export interface Subject {
   id: string // the key for unsaved work
   kind?: Kind // without it, the editor merges a whole document, which may replace existing objects
   name?: string // of the stored object; absent for a new one
-  start?: (config: Json, stored: Json, recommended: Json, level: number) => Json
+  start?: (config: Json, stored: Json, starter: Json, level: number) => Json
   proposal?: boolean // text only, and always saved as a draft
   next: (name?: string) => string // the page to open after saving, or without a name after cancelling
 }
@@ -43,7 +43,7 @@ export interface Subject {
 export interface Current {
   config: Json
   zones: string[]
-  recommended: Json // the settings of a new monitor
+  starter: Json // the settings of a new monitor
   level: number // the cluster's feature level
   stored?: Base
   deleted: boolean
@@ -53,10 +53,10 @@ export type EditorState = ReturnType<typeof useEditor>
 
 /** The state of an editor: its input, the problems with it, its preview, and how to save it. */
 export function useEditor({ id, kind, start, proposal, next }: Subject, current: Current) {
-  const { config, zones, recommended, level, stored, deleted } = current
+  const { config, zones, starter, level, stored, deleted } = current
   const newService = kind?.list === 'services' && !stored
   const fresh = (asText = proposal): Work => {
-    const doc = start?.(config, stored?.doc ?? {}, recommended, level) ?? stored?.doc ?? {}
+    const doc = start?.(config, stored?.doc ?? {}, starter, level) ?? stored?.doc ?? {}
     const outline = newService && !asText ? emptyOutline : undefined
     return { doc, outline, initial: doc, base: stored, asText, text: asText ? writeText(doc) : undefined }
   }
@@ -205,7 +205,8 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, current:
     zone,
     issues,
     register,
-    recommended,
+    starter,
+    level,
     chooseZone: (chosen) => {
       setFailure(undefined)
       input.set({ zoneName: chosen })

@@ -24,7 +24,13 @@ function requestFor({ doc, outline, zoneName }: Work, zones: string[], replaceRe
   }
 
   const zone = zoneChoices(outline.name.trim(), zones).find((z) => z === zoneName)
-  const service = { ...outline, servers: usedServers(outline), zone, replaceRecords }
+  const service = {
+    ...outline,
+    status: outline.status || undefined,
+    servers: usedServers(outline),
+    zone,
+    replaceRecords,
+  }
   return isFilled(service) ? { service } : undefined
 }
 

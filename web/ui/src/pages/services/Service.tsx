@@ -4,6 +4,7 @@ import { getRouteApi } from '@tanstack/react-router'
 import { type ReactNode, useMemo } from 'react'
 
 import type { Schemas } from '../../api/client'
+import { useServiceDefaults } from '../../api/defaults'
 import type { Explained } from '../../api/explain'
 import { serviceName } from '../../api/names'
 import { get } from '../../api/queries'
@@ -125,13 +126,14 @@ function Outcome({ x, client, name }: { x: Explained; client: string; name: stri
 }
 
 function Facts({ service, ttl }: { service: Schemas['Service']; ttl?: number }) {
+  const defaults = useServiceDefaults()
   const last = service.lastResort ?? service.steer.lastResort
   const facts: [string, ReactNode][] = [
-    ['TTL', <>{ttlText(service.ttl)}{ttl !== undefined && typeof service.ttl === 'object' && <Text span size="xs" c="dimmed"> now {ttl} s</Text>}</>],
+    ['TTL', <>{ttlText(service.ttl, defaults.ttl)}{ttl !== undefined && typeof service.ttl === 'object' && <Text span size="xs" c="dimmed"> now {ttl} s</Text>}</>],
     ['Each answer has', `${service.answers ?? 1} server${(service.answers ?? 1) === 1 ? '' : 's'}`],
     ['Sticky', service.sticky ? (typeof service.sticky === 'string' ? 'by client network' : `/${service.sticky.ipv4 ?? 24}, /${service.sticky.ipv6 ?? 56}`) : 'no'],
     ['IPv4 and IPv6', service.families === 'independent' ? 'steered independently' : 'steered together'],
-    ['Last resort', typeof last === 'object' ? 'a separate pool or branch' : { all: 'all servers', responsive: 'slow servers before dead ones', lastGood: 'last good answer', nodata: 'no records' }[last ?? 'all']],
+    ['Last resort', typeof last === 'object' ? 'a separate pool or branch' : { all: 'all servers', responsive: 'slow servers before dead ones', lastGood: 'last good answer', nodata: 'no records' }[last ?? defaults.lastResort]],
   ]
   if (ownerOf(service)) facts.push(['Managed by', ownerOf(service)])
   return <dl className="facts">{facts.map(([k, v]) => <div key={k}><dt>{k}</dt><dd>{v}</dd></div>)}</dl>

@@ -2,6 +2,7 @@ import { SegmentedControl, Text } from '@mantine/core'
 import { getRouteApi } from '@tanstack/react-router'
 import { useMemo } from 'react'
 
+import { useServiceDefaults } from '../../api/defaults'
 import { unmonitoredWord, working, workingShare } from '../../api/standing'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { EmptyState } from '../../shared/EmptyState'
@@ -22,6 +23,10 @@ import { Go } from '../../shared/Go'
 
 const route = getRouteApi('/app/services')
 
+function TTL({ of }: { of: ServiceRow['service'] }) {
+  return <span className="num">{ttlText(of.ttl, useServiceDefaults().ttl)}</span>
+}
+
 const columns: Column<ServiceRow>[] = [
   { key: 'name', title: 'Service', width: 'minmax(180px, 2fr)', sort: (r) => r.name, text: (r) => [r.name, readable(r.name), ...(r.service.names ?? [])].join(' '),
     cell: (r) => <><Go to="/services/$name" params={{ name: r.name }} size="sm" fw={600} className="mono">{r.name}</Go><Readable name={r.name} />{(r.service.names?.length ?? 0) > 1 && <Text span size="xs" c="dimmed"> and {r.service.names!.length - (r.service.name ? 0 : 1)} more names</Text>}</> },
@@ -30,7 +35,7 @@ const columns: Column<ServiceRow>[] = [
   { key: 'since', title: 'Since', width: '128px', cell: (r) => r.standing.since ? <Time at={r.standing.since} /> : '' },
   { key: 'steer', title: 'Steering', width: 'minmax(160px, 2.3fr)', long: true, sort: (r) => summary(r.service.steer), text: (r) => `${summary(r.service.steer)} ${r.pools.join(' ')}`, cell: (r) => <Steering of={r.service} /> },
   { key: 'regions', title: 'Regions', width: 'minmax(120px, 1.4fr)', wrap: true, text: (r) => r.standing.regions.join(' '), sort: (r) => r.standing.regions.length, cell: (r) => <span style={{ color: 'var(--m-dim)' }} title={r.standing.regions.join(', ')}>{r.standing.regions.length > 3 ? `${r.standing.regions.length} regions` : r.standing.regions.join(', ')}</span> },
-  { key: 'ttl', title: 'TTL', width: '110px', align: 'right', cell: (r) => <span className="num">{ttlText(r.service.ttl)}</span> },
+  { key: 'ttl', title: 'TTL', width: '110px', align: 'right', cell: (r) => <TTL of={r.service} /> },
 ]
 
 const calmColumns = columns.filter((c) => c.key !== 'since')

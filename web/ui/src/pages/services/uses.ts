@@ -55,8 +55,8 @@ export function useServices(clients?: Record<string, string>) {
 }
 
 /** A TTL for people: 30 s, or its bounds. */
-export function ttlText(ttl: Schemas['Service']['ttl']): string {
+export function ttlText(ttl: Schemas['Service']['ttl'], byDefault: number): string {
   const unit = (v: unknown) => (typeof v === 'number' ? `${v} s` : typeof v === 'string' ? v.replace(/(\d)s$/, '$1 s') : '')
-  if (ttl && typeof ttl === 'object') return ttl.min ? `${unit(ttl.min)} to ${unit(ttl.max ?? 60)}` : unit(ttl.max)
-  return unit(ttl ?? 60)
+  if (ttl && typeof ttl === 'object') return ttl.min ? `${unit(ttl.min)} to ${unit(ttl.max ?? byDefault)}` : unit(ttl.max)
+  return unit(ttl ?? byDefault)
 }

@@ -1,5 +1,6 @@
 import { Checkbox, NativeSelect } from '@mantine/core'
 
+import { safeDefaultsLevel } from '../../../api/defaults'
 import { type Json, isBlank, listOf, objectOf, parentOf, textOf, valueAt, withValue, without } from '../model/json'
 import { useError, useForm } from './context'
 import { type Common, Many, Picker, Typed, helpBelow, matching } from './inputs'
@@ -22,7 +23,7 @@ export function Fields({ at, specs }: { at: string; specs: Spec[] }) {
 }
 
 function Variants({ at, spec }: { at: string; spec: VariantSpec }) {
-  const { doc, edit } = useForm()
+  const { doc, edit, level } = useForm()
   const object = objectOf(valueAt(doc, at))
   const chosen = spec.variants.find((v) => v.is(object)) ?? spec.variants[0]!
   const inner = chosen.fields?.flatMap(keysIn) ?? []
@@ -35,7 +36,7 @@ function Variants({ at, spec }: { at: string; spec: VariantSpec }) {
       <NativeSelect
         {...helpBelow}
         label={spec.label}
-        description={chosen.help}
+        description={(level < safeDefaultsLevel && chosen.legacyHelp) || chosen.help}
         error={error}
         value={chosen.label}
         data={spec.variants.map((v) => v.label)}
@@ -56,7 +57,7 @@ export function Field({
   spec: FieldSpec
   after?: (doc: Json, value: unknown) => Json
 }) {
-  const { doc, edit } = useForm()
+  const { doc, edit, level } = useForm()
   const { type = 'text', label, required } = spec
   const pointer = `${at}/${spec.key}`
   const value = readField(objectOf(valueAt(doc, at)), spec)
@@ -74,7 +75,7 @@ export function Field({
     ...helpBelow,
     [spec.unlabelled ? 'aria-label' : 'label']: label,
     description: spec.help,
-    placeholder: spec.hint,
+    placeholder: (level < safeDefaultsLevel && spec.legacyHint) || spec.hint,
     error,
     required: required && !spec.fixed,
     disabled: spec.fixed,

@@ -15,7 +15,7 @@ interface Props extends Common {
 
 /** Picks an object by name, or creates one as part of the same change. */
 export function Reference({ list, at, set, ...props }: Props & { list: Related | 'templates'; at: string }) {
-  const { doc, config, edit, recommended } = useForm()
+  const { doc, config, edit, starter } = useForm()
   const cities = usePlaces()
   const offers = (typed: string): Offer[] => {
     const known = matching(
@@ -30,11 +30,11 @@ export function Reference({ list, at, set, ...props }: Props & { list: Related |
       typed,
     )
     if (list === 'templates' || (typed && known[0]?.label === typed)) return known
-    const defaults = list === 'monitors' ? recommended : {}
+    const defaults = list === 'monitors' ? starter : {}
     const create = (given: Json) => () =>
       edit((d) => {
         const next = withRelated(d, config, list, at, { ...defaults, ...given })
-        return list === 'pools' ? withMonitor(next, config, recommended) : next
+        return list === 'pools' ? withMonitor(next, config, starter) : next
       })
     const places = matching(
       (list === 'regions' ? cities.places : []).map(({ name, label, place }) => ({

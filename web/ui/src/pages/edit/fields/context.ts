@@ -16,7 +16,8 @@ export interface FormState {
   zones: string[]
   zone?: NewZone
   chooseZone: (name: string) => void
-  recommended: Json // the settings of a new monitor
+  starter: Json // the settings of a new monitor
+  level: number // the cluster's feature level
   edit: (change: (doc: Json) => Json, field?: string) => void // successive edits of one field are undone together
   issues: (Issue & { slot?: string })[]
   register: (id: string, slot: Slot) => () => void

@@ -79,6 +79,7 @@ export interface FieldSpec {
   type?: keyof typeof codecs | 'flag' | 'choice' | 'choices' | 'reference' | 'secret' | 'secretHeaders' | 'place'
   help?: string
   hint?: string // the placeholder: the default, or an example
+  legacyHint?: string // takes its place below safeDefaultsLevel
   options?: Options
   custom?: RegExp // with options: typed values that are accepted too
   list?: Related | 'templates' // what a reference refers to
@@ -96,6 +97,7 @@ export interface FieldSpec {
 export interface Variant {
   label: string
   help?: string
+  legacyHelp?: string // takes its place below safeDefaultsLevel
   is: (object: Json) => boolean
   start: (object: Json) => Json
   fields?: Spec[]

@@ -20,16 +20,18 @@ const timing: Spec[] = [
     key: 'confirm',
     label: 'Confirm failures every',
     type: 'duration',
-    hint: 'Off',
-    help: 'When a health check fails, the nodes repeat it at this interval to confirm the failure. If the interval is too short, a quick restart of your server can cause an automatic failover. Enter off if you choose not to repeat it.',
+    hint: '1s',
+    legacyHint: 'Off',
+    help: 'When a health check fails, the nodes repeat it at this interval to confirm the failure. If the interval is too short, a quick restart of your server can cause an automatic failover. Enter off to wait a whole interval instead. It is off by default if you set a hold-down, manual resume, only one server up, or more than 3 failures.',
   },
   { key: 'rise', label: 'Successes until up', type: 'number', hint: '2' },
   {
     key: 'maxFailureRate',
     label: 'Maximum failure rate',
     type: 'percent',
-    hint: 'Off',
-    help: 'Clients leave a server or pool that fails more than this share of its health checks, if they have a clearly better place to go. Enter off if you choose to keep them there.',
+    hint: '20%',
+    legacyHint: 'Off',
+    help: 'Clients leave a server or pool that fails more than this share of its health checks, if they have a clearly better place to go. Enter off to keep them there. It is off by default if you invert the result, or allow only one server to be up.',
   },
 ]
 
@@ -114,7 +116,8 @@ const type: VariantSpec = {
 
 /** A monitor's fields. `compact` puts all options behind one heading. */
 export function MonitorFields({ at, compact }: { at: string; compact?: boolean }) {
-  const monitor = objectOf(valueAt(useForm().doc, at))
+  const { doc, level } = useForm()
+  const monitor = objectOf(valueAt(doc, at))
   const kind = Object.keys(checks).find((key) => key in monitor) ?? 'https'
   const { main, more = {} } = checks[kind]!
   const probed = kind !== 'signal'
@@ -134,7 +137,7 @@ export function MonitorFields({ at, compact }: { at: string; compact?: boolean }
         <Fields at={at} specs={[type]} />
         <Fields at={`${at}/${kind}`} specs={main} />
       </div>
-      {probed && <p className="edit-note">{detectionText(monitor)}</p>}
+      {probed && <p className="edit-note">{detectionText(monitor, level)}</p>}
       {probed && (
         <More label={compact ? 'Monitor options' : 'Timing'} at={at} specs={timing}>
           {compact && options}

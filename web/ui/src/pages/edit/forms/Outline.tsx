@@ -55,8 +55,9 @@ export function OutlineForm(form: Props) {
           label="URL to check"
           required
           placeholder="https://www.example.com/healthz"
-          description="Each server must answer it with status 200. Use the host that clients type, or tcp://:5432 for a plain port."
+          description="Each server must answer it. Use the host that clients type, or tcp://:5432 for a plain port."
         />
+        <Input {...form} at="/status" label="Expected status" placeholder="200" description="Such as 204, or 200-299" />
       </Section>
       <Section
         title="Servers"

@@ -1,3 +1,4 @@
+import { safeDefaultsLevel } from '../../../api/defaults'
 import { useForm } from '../fields/context'
 import { Field } from '../fields/Fields'
 import { Grid, More, Section } from '../fields/layout'
@@ -14,7 +15,8 @@ const ttl: Spec = {
   short: 'max',
   label: 'TTL',
   type: 'duration',
-  hint: '60s',
+  hint: '30s',
+  legacyHint: '60s',
   help: 'How long resolvers cache an answer',
 }
 
@@ -61,21 +63,23 @@ const options: Spec[] = [
   },
 ]
 
-/** What `meridian service create` writes. A test in Go compares the two. */
-const recommendedService = { ttl: 30, lastResort: 'responsive' }
-
 const responsiveLevel = 15 // the feature level that this lastResort needs
 
+/** The keys that `meridian service create` writes at a level that lacks their defaults. */
+function legacySettings(level: number): Json {
+  return level < responsiveLevel ? { ttl: 30 } : { ttl: 30, lastResort: 'responsive' }
+}
+
 /** A service that fails over between two pools. In an empty cluster it brings the pools and a monitor along. */
-export function newService(config: Json, recommended: Json, level: number): Json {
-  const settings = level >= responsiveLevel ? recommendedService : { ttl: recommendedService.ttl }
+export function newService(config: Json, starter: Json, level: number): Json {
+  const settings = level < safeDefaultsLevel ? legacySettings(level) : {}
   const doc: Json = {
     services: [{ name: '', ...settings, steer: { failover: [{ pool: '' }, { pool: '' }] } }],
   }
   if (listOf(config.pools).length > 0) return doc
-  if (listOf(config.monitors).length === 0) doc.monitors = [recommended]
+  if (listOf(config.monitors).length === 0) doc.monitors = [starter]
   return [0, 1].reduce(
-    (d, i) => withMonitor(withRelated(d, config, 'pools', `${at}/steer/failover/${i}/pool`), config, recommended),
+    (d, i) => withMonitor(withRelated(d, config, 'pools', `${at}/steer/failover/${i}/pool`), config, starter),
     doc,
   )
 }

@@ -21,7 +21,8 @@ export const lastResort: VariantSpec = {
       label: 'Use the default',
       is: lacks('lastResort'),
       start: () => ({}),
-      help: 'By default, if every server is down, Meridian answers as if all of them were up.',
+      help: 'By default, if every server is down, Meridian prefers those that still respond to dead ones.',
+      legacyHelp: 'By default, if every server is down, Meridian answers as if all of them were up.',
     },
     ...Object.entries({
       all: 'Serve all servers',

@@ -8,15 +8,15 @@ test('a new pool always has a monitor', () => {
     { name: 'a', monitor: 'www' },
     { name: 'b', monitor: 'api' },
   ]
-  const recommended = { https: { path: '/' } }
+  const starter = { https: { path: '/' } }
 
-  expect(withMonitor(doc, { pools: [pools[0]] }, recommended)).toEqual({ pools: [{ name: 'new', monitor: 'www' }] })
-  expect(withMonitor({ ...doc, services: [{ steer: { pool: 'b' } }] }, { pools }, recommended).pools).toEqual([
+  expect(withMonitor(doc, { pools: [pools[0]] }, starter)).toEqual({ pools: [{ name: 'new', monitor: 'www' }] })
+  expect(withMonitor({ ...doc, services: [{ steer: { pool: 'b' } }] }, { pools }, starter).pools).toEqual([
     { name: 'new', monitor: 'api' },
   ])
   for (const config of [{}, { pools }])
-    expect(withMonitor(doc, config, recommended)).toEqual({
+    expect(withMonitor(doc, config, starter)).toEqual({
       pools: [{ name: 'new', monitor: 'health' }],
-      monitors: [{ ...recommended, name: 'health' }],
+      monitors: [{ ...starter, name: 'health' }],
     })
 })

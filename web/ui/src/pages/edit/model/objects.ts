@@ -95,8 +95,8 @@ export function hostOf(doc: Json): string | undefined {
 export const soleHost = (config: Json) => (listOf(config.services).length === 1 ? hostOf(config) : undefined)
 
 /** The host is literal, because `{service}` changes its meaning when a second service uses the pool. */
-export const newMonitor = (recommended: Json, name: string, host?: string): Json =>
-  withValue({ ...recommended, name }, '/https/host', host)
+export const newMonitor = (starter: Json, name: string, host?: string): Json =>
+  withValue({ ...starter, name }, '/https/host', host)
 
 /** Adds an object to the document and refers to it at a pointer. */
 export function withRelated(doc: Json, config: Json, list: Related, at: string, given: Json = {}): Json {
@@ -115,7 +115,7 @@ export function withRelated(doc: Json, config: Json, list: Related, at: string, 
  * Gives the document's last pool a monitor: that of the pools beside it, or the cluster's only one, or else a new one.
  * A choice among the monitors of other services could check the wrong site.
  */
-export function withMonitor(doc: Json, config: Json, recommended: Json): Json {
+export function withMonitor(doc: Json, config: Json, starter: Json): Json {
   const at = `/pools/${listOf(doc.pools).length - 1}/monitor`
   const monitorsOf = (pools: unknown[]) => [...new Set(pools.map((p) => objectOf(p).monitor).filter(Boolean))]
   const stored = listOf(config.pools)
@@ -123,7 +123,7 @@ export function withMonitor(doc: Json, config: Json, recommended: Json): Json {
   const only = [monitorsOf(stored), namesIn(config, 'monitors')].find((names) => names.length === 1)
 
   const monitor = monitorsOf(beside)[0] ?? namesIn(doc, 'monitors')[0] ?? only?.[0]
-  return monitor ? withValue(doc, at, monitor) : withRelated(doc, config, 'monitors', at, recommended)
+  return monitor ? withValue(doc, at, monitor) : withRelated(doc, config, 'monitors', at, starter)
 }
 
 /** Keeps the hosts of new monitors and the suggested pool names in step with the hostname until the user changes them. */

@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 
 import type { Schemas } from '../../../api/client'
+import { useServiceDefaults } from '../../../api/defaults'
 import { serviceName } from '../../../api/names'
 import { get } from '../../../api/queries'
 import { durationOf } from '../../../shared/controlPlan'
@@ -41,24 +42,27 @@ export default function UpdateService({ service, monitors, close }: Props) {
       .data?.body.items.filter((m) => monitors.includes(m.name))
       .map((m) => checkText(m, name)) ?? []
   const [edited, setEdited] = useState<string>()
+  const [status, setStatus] = useState('')
   const [typed, setTyped] = useState('')
+  const defaults = useServiceDefaults()
 
-  // A URL cannot say all that a monitor does, so it is sent only if the user changed it.
+  // A URL cannot say all that a monitor does, so it is sent only if the user changed it or the status.
   const current = checks.length === 1 && checks[0]?.includes('://') ? checks[0] : ''
   const url = edited ?? current
-  const check = url.trim() === current ? '' : url.trim()
+  const check = url.trim() === current && !status.trim() ? '' : url.trim()
 
   const ttl = typed.trim() ? secondsOf(typed) : undefined
   const mistake = ttl !== undefined && ttl !== ttl >>> 0 && 'Enter a whole number of seconds, such as 20.'
-  const filled = !mistake && (check || ttl !== undefined)
-  const edit = useEdit(filled ? { action: 'updateService', services: [name], check, ttl } : undefined, close)
+  const filled = !mistake && (check || status.trim() || ttl !== undefined)
+  const outline = { action: 'updateService', services: [name], check, status: status.trim() || undefined, ttl }
+  const edit = useEdit(filled ? outline : undefined, close)
 
   return (
     <EditBox
       edit={edit}
       title={`Health check and TTL of ${name}`}
       submit="Save changes"
-      fields={['/check', '/ttl']}
+      fields={['/check', '/status', '/ttl']}
       close={close}
     >
       <Field
@@ -73,9 +77,17 @@ export default function UpdateService({ service, monitors, close }: Props) {
         error={edit.errorAt('/check')}
       />
       <Field
+        label="Expected status"
+        placeholder="Unchanged"
+        description="Such as 204, or 200-299"
+        value={status}
+        set={setStatus}
+        error={edit.errorAt('/status')}
+      />
+      <Field
         label="TTL"
         placeholder="Unchanged"
-        description={`For how many seconds resolvers may keep an answer. Now: ${ttlText(service.ttl)}`}
+        description={`For how many seconds resolvers may keep an answer. Now: ${ttlText(service.ttl, defaults.ttl)}`}
         value={typed}
         set={setTyped}
         error={mistake || edit.errorAt('/ttl')}
