@@ -99,8 +99,11 @@ var tierWords = strings.NewReplacer("endpoint", "server", "verdict", "probes")
 
 // answeredFrom describes the tier or last resort that a result came from.
 func answeredFrom(r steer.Result) string {
-	if r.Resort != "" && r.Resort != policy.ResortAll {
-		return "answered from: last resort: nothing is available, and lastResort is " + r.Resort
+	switch r.Resort {
+	case "", policy.ResortAll:
+		return "answered from: " + tierWords.Replace(r.Text())
+	case policy.ResortResponsive:
+		return "answered from: last resort: nothing is available, so the undrained servers that respond best are served as if healthy"
 	}
-	return "answered from: " + tierWords.Replace(r.Text())
+	return "answered from: last resort: nothing is available, and lastResort is " + r.Resort
 }

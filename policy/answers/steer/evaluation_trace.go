@@ -33,7 +33,7 @@ func (e *evaluation) traceKept(at *int, what string) {
 	}
 }
 
-// traceNote adds a remark on a used member to step at.
+// traceNote adds a remark on the branch or a used member to step at.
 func (e *evaluation) traceNote(at *int, format string, args ...any) {
 	if at != nil {
 		(*e.trace)[*at].Notes = append((*e.trace)[*at].Notes, fmt.Sprintf(format, args...))
@@ -121,11 +121,13 @@ func preferred(kind string) string {
 
 // wantedText completes the trace message "nothing ..." for an unavailable child.
 func (e *evaluation) wantedText(k policy.AnswerKind) string {
-	what := "available"
-	if e.tier >= LastResort {
-		what = "to serve"
+	switch {
+	case e.limit.reach > policy.Unreachable:
+		return "for " + k.String() + " responds as well as another branch"
+	case e.tier >= LastResort:
+		return "to serve for " + k.String()
 	}
-	return what + " for " + k.String()
+	return "available for " + k.String()
 }
 
 // whyNot returns the reason that a pool branch skips a member.

@@ -152,7 +152,7 @@ func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need 
 
 	e.limit = resortLimit{}
 	at := e.beginStep(n)
-	e.traceDropped(at, "%s: nothing is available in the whole tree: lastResort is %s", n.Path, n.Resort.text())
+	e.traceNote(at, "nothing is available in the whole tree, and lastResort is %s", n.Resort.text())
 
 	switch {
 	case n.Resort.Branch != nil:
