@@ -61,10 +61,11 @@ func TestPreviewCountsRecheckedServices(t *testing.T) {
 
 func TestPreviewOfLeavingABrownout(t *testing.T) {
 	state := monitoredPlaces()
+	state.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 80}, MaxFailureRateOff: true}})
 	failures := &policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50}
 	state.Verdicts.Set("us/a@m", policy.Verdict{Check: "us/a@m", Status: policy.Up, Ramp: 100, Failures: failures})
 
-	p := previewMonitor(t, state, func(m *monitor.Monitor) { m.MaxFailureRate = new(units.Percent(20)) })
+	p := previewMonitor(t, state, func(m *monitor.Monitor) { m.MaxFailureRateOff = false })
 	if len(p.Effects) == 0 || p.Effects[0].Moves[0].From != "us" || p.Effects[0].Moves[0].To != "eu" {
 		t.Fatalf("the effects are %+v", p.Effects)
 	}

@@ -14,7 +14,8 @@ func TestDetectionTime(t *testing.T) {
 		vantages int
 		want     time.Duration
 	}{
-		{Monitor{}, 3, 35 * time.Second},
+		{Monitor{}, 1, 21 * time.Second},
+		{Monitor{ConfirmOff: true}, 3, 35 * time.Second},
 		{confirming, 1, 14250 * time.Millisecond},
 		{confirming, 3, 6500 * time.Millisecond},
 		{Monitor{Signal: &SignalCheck{}}, 3, 0},
