@@ -20,7 +20,8 @@ func zoneDelegationCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 		Use:   "delegation ZONE",
 		Short: "Check that the parent zone delegates a zone to your nodes",
 		Long: `Have a node ask the parent zone's servers for the zone's NS, glue and DS records, compare
-them with the zone, and ask each delegated nameserver whether it serves the zone.
+them with the zone, and ask each delegated nameserver whether it serves the zone, over
+both UDP and TCP.
 
 Exits with 0 if the delegation is correct, 2 if there is something to fix, and 1 if the
 check could not be completed.`,

@@ -30,6 +30,7 @@ type Client struct {
 	Resolvers      []string         // recursive resolvers, as HOST:PORT
 	Port           string           // of nameservers; 53 except in tests
 	WantSignatures bool             // set the DO bit, to get signatures
+	TCPOnly        bool             // skip UDP
 	OnFailure      func()           // called for each query that no server answers; may be nil
 }
 
@@ -65,7 +66,7 @@ func (c *Client) Query(ctx context.Context, servers []string, guarded, recurse b
 		return nil
 	}}
 
-	client := dnsclient.Client{Timeout: Timeout, Dialer: dialer}
+	client := dnsclient.Client{Timeout: Timeout, Dialer: dialer, TCPOnly: c.TCPOnly}
 	q := new(dns.Msg).SetQuestion(name, typ)
 	q.RecursionDesired = recurse
 	q.SetEdns0(1232, c.WantSignatures)

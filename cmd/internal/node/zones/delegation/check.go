@@ -243,7 +243,8 @@ func describeFailure(err error) string {
 	return err.Error()
 }
 
-// queryServers asks each delegated server for the zone's SOA record, to see whether it is authoritative.
+// queryServers asks each delegated server for the zone's SOA record, to see whether it is authoritative. Unless the check
+// is unattended, it also asks over TCP.
 func (zc *zoneCheck) queryServers(ctx context.Context, out *dnszone.Delegation, zone string, req func(string, uint16) (*dns.Msg, error)) {
 	glue := map[string][]string{}
 	var names []string
@@ -260,6 +261,7 @@ func (zc *zoneCheck) queryServers(ctx context.Context, out *dnszone.Delegation, 
 	}
 
 	var all sync.WaitGroup
+	overTCP := make([][]string, len(out.Servers))
 	for i := range out.Servers {
 		all.Go(func() {
 			s := &out.Servers[i]
@@ -272,22 +274,37 @@ func (zc *zoneCheck) queryServers(ctx context.Context, out *dnszone.Delegation, 
 			if zc.unattended && zc.isNode(*s) { // it counts even while it is down, so do not wait for it
 				return
 			}
+			if !zc.unattended {
+				all.Go(func() { overTCP[i] = zc.tcpWarnings(ctx, zone, s.Name, s.Addresses) })
+			}
 
-			m, err := zc.Query(ctx, zc.WithPort(s.Addresses), true, false, zone, dns.TypeSOA)
-			switch {
-			case err != nil:
+			serial, err := querySerial(ctx, &zc.Client, zone, s.Addresses...)
+			s.Answers, s.Serial = err == nil, serial
+			if err != nil {
 				s.Error = describeFailure(err)
-			case !m.Authoritative || len(m.Answer) == 0:
-				s.Error = fmt.Sprintf("it returns %s and is not authoritative for the zone", dns.RcodeToString[m.Rcode])
-			default:
-				s.Answers = true
-				if soa, ok := m.Answer[0].(*dns.SOA); ok {
-					s.Serial = soa.Serial
-				}
 			}
 		})
 	}
+
 	all.Wait()
+	out.Warnings = append(out.Warnings, slices.Concat(overTCP...)...)
+}
+
+// querySerial returns the zone's serial from the first of a server's addresses that responds, or an error if the server is
+// not authoritative.
+func querySerial(ctx context.Context, c *dnsquery.Client, zone string, addresses ...string) (uint32, error) {
+	m, err := c.Query(ctx, c.WithPort(addresses), true, false, zone, dns.TypeSOA)
+	if err != nil {
+		return 0, err
+	}
+	if !m.Authoritative || len(m.Answer) == 0 {
+		return 0, fmt.Errorf("it returns %s and is not authoritative for the zone", dns.RcodeToString[m.Rcode])
+	}
+
+	if soa, ok := m.Answer[0].(*dns.SOA); ok {
+		return soa.Serial, nil
+	}
+	return 0, nil
 }
 
 // evaluate sets a delegation's state and warnings from the collected responses. signed reports whether the zone

@@ -13,17 +13,25 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 	"github.com/meridian-gtm/meridian/probes"
+	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
 // startParentServer starts a DNS server that acts as resolver, parent and nameserver, and returns its port. It
 // delegates zone.example with the given referral, and also serves the records in more.
 func startParentServer(t *testing.T, referral []string, more ...string) (port string) {
 	t.Helper()
-	pc, err := net.ListenPacket("udp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	addr := peertest.Addr(t, "127.0.0.1")
+	handler := parentHandler(t, referral, more...)
+	serveDNS(t, "udp", addr, handler)
+	serveDNS(t, "tcp", addr, handler)
 
+	_, port, _ = net.SplitHostPort(addr)
+	return port
+}
+
+// parentHandler returns the handler of startParentServer.
+func parentHandler(t *testing.T, referral []string, more ...string) dns.HandlerFunc {
+	t.Helper()
 	var all []dns.RR
 	for _, text := range append([]string{"example. 60 IN NS ns.example.", "ns.example. 60 IN A 127.0.0.1"}, more...) {
 		rr, err := dns.NewRR(text)
@@ -33,8 +41,7 @@ func startParentServer(t *testing.T, referral []string, more ...string) (port st
 		all = append(all, rr)
 	}
 
-	ready := make(chan struct{})
-	s := &dns.Server{PacketConn: pc, NotifyStartedFunc: func() { close(ready) }, Handler: dns.HandlerFunc(func(w dns.ResponseWriter, q *dns.Msg) {
+	return func(w dns.ResponseWriter, q *dns.Msg) {
 		m := new(dns.Msg).SetReply(q)
 		asked := q.Question[0]
 		if asked.Name == "zone.example." && asked.Qtype == dns.TypeNS {
@@ -53,18 +60,25 @@ func startParentServer(t *testing.T, referral []string, more ...string) (port st
 			}
 		}
 		_ = w.WriteMsg(m) // the client notices a missing response
-	})}
+	}
+}
 
-	done := make(chan error, 1)
-	go func() { done <- s.ActivateAndServe() }()
-	<-ready
+// serveDNS serves one network at an address until the test ends.
+func serveDNS(t *testing.T, network, addr string, handler dns.HandlerFunc) {
+	t.Helper()
+	ready, done := make(chan struct{}), make(chan error, 1)
+	s := &dns.Server{Net: network, Addr: addr, Handler: handler, NotifyStartedFunc: func() { close(ready) }}
+	go func() { done <- s.ListenAndServe() }()
+	select {
+	case <-ready:
+	case err := <-done:
+		t.Fatal(err)
+	}
+
 	t.Cleanup(func() {
 		_ = s.Shutdown()
 		<-done
 	})
-
-	_, port, _ = net.SplitHostPort(pc.LocalAddr().String())
-	return port
 }
 
 func TestDelegation(t *testing.T) {
@@ -148,6 +162,40 @@ func TestDelegationToThisNode(t *testing.T) {
 		d := zoneCheck{Guard: guard, Exempt: c.listeners, Port: port, Resolvers: []string{addr}}
 		if got := d.run(t.Context(), z, netip.Addr{}); got.State != c.state || len(got.Warnings) > 0 {
 			t.Errorf("%s: run() = %+v, want state %v without warnings", what, got, c.state)
+		}
+	}
+}
+
+func TestDelegationAsksEachAddressOverTCP(t *testing.T) {
+	z, _, err := zonefile.Parse(strings.NewReader("$TTL 60\n@ SOA ns1 h 7 3600 600 86400 60\n@ NS ns1\nns1 A 127.0.0.1\n"), dnszone.MustName("zone.example"), "zone", zonefile.Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	referral := []string{"zone.example. 60 IN NS ns1.zone.example.", "ns1.zone.example. 60 IN A 127.0.0.1", "ns1.zone.example. 60 IN A 127.0.0.2"}
+	soa := "zone.example. 60 IN SOA ns1.zone.example. h.zone.example. 7 3600 600 86400 60"
+	serves := parentHandler(t, referral, soa)
+	for what, c := range map[string]struct {
+		tcp   dns.HandlerFunc // of the second address; nil for a closed port
+		warns bool
+	}{
+		"open":           {serves, false},
+		"closed":         {nil, true},
+		"silent":         {func(dns.ResponseWriter, *dns.Msg) {}, true},
+		"another server": {parentHandler(t, nil), true},
+	} {
+		port := startParentServer(t, referral, soa)
+		serveDNS(t, "udp", "127.0.0.2:"+port, serves)
+		if c.tcp != nil {
+			serveDNS(t, "tcp", "127.0.0.2:"+port, c.tcp)
+		}
+
+		guard := probes.Guard{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}}
+		d := zoneCheck{Guard: guard, Port: port, Resolvers: []string{"127.0.0.1:" + port}}
+		got := d.run(t.Context(), z, netip.Addr{})
+		warned := len(got.Warnings) == 1 && strings.Contains(got.Warnings[0], "at 127.0.0.2 over UDP, but not over TCP") && strings.Contains(got.Warnings[0], "open TCP port "+port)
+		if warned != c.warns || (got.State == dnszone.DelegationOK) == c.warns || !got.Servers[0].Answers {
+			t.Errorf("%s: run() = %+v, want a server that answers, and a warning of TCP: %v", what, got, c.warns)
 		}
 	}
 }
