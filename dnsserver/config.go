@@ -1,6 +1,7 @@
 package dnsserver
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"strconv"
@@ -63,13 +64,19 @@ type RateLimit struct {
 	// which halves what a victim of forged queries gets, but makes a busy PowerDNS Recursor fail lookups. Errors are
 	// not truncated, because they are no larger than their queries. Default `1`.
 	Slip *int `json:"slip,omitempty"`
-	// Amplification is how many times larger than its query a response may be, counting IP and UDP headers: 3 to 100,
-	// or 0 for no limit. With the default, a query of 44 bytes gets up to 259 bytes, or 13 IPv4 addresses. Default
-	// `4`.
+	// Amplification is how many times larger than its query a response may be, counting IP and UDP headers, before it
+	// counts as large: 3 to 100, or 0 if none does. With the default, a query of 44 bytes gets up to 259 bytes, or 13
+	// IPv4 addresses, in a small response. Default `4`.
 	Amplification *int `json:"amplification,omitempty"`
-	// SignedBytesPerSecond is how many bytes per second one network may get in signed responses that exceed
-	// `amplification`: 2,000 to 100,000,000, or 0 for no limit. Further ones are truncated. Default `250000`.
+	// BytesPerSecond is how many bytes per second one network may get in large responses: 2,000 to 100,000,000, or 0
+	// for no limit. Default `250000`.
+	BytesPerSecond *int `json:"bytesPerSecond,omitempty"`
+	// SignedBytesPerSecond is the former name of `bytesPerSecond`, with the same effect.
 	SignedBytesPerSecond *int `json:"signedBytesPerSecond,omitempty"`
+	// NodeBytesPerSecond is how many bytes per second all networks together may get from this node in large responses:
+	// 2,000 to 2,000,000,000, or 0 for no limit. The default is 5,000,000 (40 Mbit/s). It rises in proportion if you
+	// raise `bytesPerSecond`, and is 0 if that is.
+	NodeBytesPerSecond *int `json:"nodeBytesPerSecond,omitempty"`
 	// Exempt lists up to 100 networks to which no limit applies, because their addresses cannot be forged from
 	// outside. An empty list exempts none. Default `["127.0.0.0/8", "::1/128"]`.
 	Exempt []netip.Prefix `json:"exempt,omitempty"`
@@ -88,6 +95,22 @@ type ChaosConfig struct {
 // maxExemptNetworks bounds the list that is scanned for each query.
 const maxExemptNetworks = 100
 
+// The default and the largest bytes per second of one network, and how many networks' worth a node has.
+const (
+	defaultNetworkBytes = 250_000
+	maxNetworkBytes     = 100_000_000
+	networksPerNode     = 20
+)
+
+// defaultNodeBytes returns the default of RateLimit.NodeBytesPerSecond, which never undoes a raised or lifted limit for
+// each network.
+func defaultNodeBytes(perNetwork int) int {
+	if perNetwork == 0 {
+		return 0
+	}
+	return networksPerNode * min(max(perNetwork, defaultNetworkBytes), maxNetworkBytes)
+}
+
 // WithDefaults returns a copy of c with defaults in the unset fields.
 func (c Config) WithDefaults() Config {
 	if len(c.Listen) == 0 {
@@ -103,7 +126,8 @@ func (c Config) WithDefaults() Config {
 	setDefault(&c.RateLimit.ResponsesPerSecond, new(500))
 	setDefault(&c.RateLimit.Slip, new(1))
 	setDefault(&c.RateLimit.Amplification, new(4))
-	setDefault(&c.RateLimit.SignedBytesPerSecond, new(250_000))
+	setDefault(&c.RateLimit.BytesPerSecond, cmp.Or(c.RateLimit.SignedBytesPerSecond, new(defaultNetworkBytes)))
+	setDefault(&c.RateLimit.NodeBytesPerSecond, new(defaultNodeBytes(*c.RateLimit.BytesPerSecond)))
 	c.Signing.setDefaults()
 
 	if c.RateLimit.Exempt == nil {
@@ -179,6 +203,13 @@ func validateListen(problems *apierr.Problems, at string, list []string, forbidd
 
 // validate adds the invalid rate limit settings to problems. Defaults must have been applied.
 func (r RateLimit) validate(problems *apierr.Problems) {
+	bytesAt := "/dns/rateLimit/bytesPerSecond"
+	if former := r.SignedBytesPerSecond; former != nil && *former == *r.BytesPerSecond {
+		bytesAt = "/dns/rateLimit/signedBytesPerSecond"
+	} else if former != nil {
+		problems.Add("/dns/rateLimit/signedBytesPerSecond", "this is the former name of bytesPerSecond, which has another value; remove it")
+	}
+
 	for _, field := range []struct {
 		at          string
 		v           int
@@ -187,7 +218,8 @@ func (r RateLimit) validate(problems *apierr.Problems) {
 		{"/dns/rateLimit/responsesPerSecond", *r.ResponsesPerSecond, 1, 1_000_000},
 		{"/dns/rateLimit/slip", *r.Slip, 1, 10},
 		{"/dns/rateLimit/amplification", *r.Amplification, 3, 100},
-		{"/dns/rateLimit/signedBytesPerSecond", *r.SignedBytesPerSecond, 2000, 100_000_000},
+		{bytesAt, *r.BytesPerSecond, 2000, maxNetworkBytes},
+		{"/dns/rateLimit/nodeBytesPerSecond", *r.NodeBytesPerSecond, 2000, networksPerNode * maxNetworkBytes},
 	} {
 		if field.v != 0 {
 			validateRange(problems, field.at, field.v, field.least, field.most)

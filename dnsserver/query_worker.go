@@ -114,7 +114,7 @@ func (w *worker) respond(v *answer.View, dst, packet []byte, client netip.Addr) 
 		return w.slipOrDrop(dst, out)
 	}
 	if w.responder.Outcome.Amplified {
-		out = w.limitSignedBytes(dst, out)
+		out = w.limitAmplified(dst, out)
 	}
 	if isReachabilityCheck(packet) && w.mayOmitCheck() {
 		w.tally.queries--
@@ -187,6 +187,20 @@ func (w *worker) slipOrDrop(dst, out []byte) []byte {
 	}
 
 	w.tally.count(&w.responder)
+	return out
+}
+
+// limitAmplified returns out, an amplified response, or a smaller one if the client's network or the node has used up its
+// bytes per second.
+func (w *worker) limitAmplified(dst, out []byte) []byte {
+	if w.server.amplifiedBytes.Take(w.request.Client, w.now, len(out)-len(dst)) {
+		return out
+	}
+
+	out = w.responder.Shrink(dst)
+	if w.responder.Outcome.Truncated {
+		w.tally.slipped++
+	}
 	return out
 }
 

@@ -294,6 +294,7 @@ func TestWorkerNoAllocation(t *testing.T) {
 	buf := make([]byte, 0, 4096)
 	for what, q := range map[string]*dns.Msg{
 		"plain": query("www.example.test", dns.TypeA), "cookie": cookieQuery("www.example.test", "0102030405060708"),
+		"large":   query("big.example.test", dns.TypeA).SetEdns0(1232, false),
 		"refused": query("example.org", dns.TypeA), "no question": cookieQuery("", "0102030405060708"),
 	} {
 		w := newTestWorker(t, RateLimit{ResponsesPerSecond: new(1), Slip: new(2)})

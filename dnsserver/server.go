@@ -32,6 +32,7 @@ type Server struct {
 	closing         atomic.Bool
 	epoch           time.Time // origin of monotonic timestamps
 	limiter         *limit.Limiter
+	amplifiedBytes  *limit.ByteLimiter
 	exemptFirstByte [256]bool // first bytes of the exempt IPv4 networks
 	cookies         atomic.Pointer[cookie.Keys]
 	silent          atomic.Bool
@@ -68,6 +69,7 @@ func New(config Config, sockets *Sockets, log *slog.Logger, reg prometheus.Regis
 	if n := *s.config.RateLimit.ResponsesPerSecond; n > 0 {
 		s.limiter = limit.New(n)
 	}
+	s.amplifiedBytes = limit.NewByteLimiter(*s.config.RateLimit.BytesPerSecond, *s.config.RateLimit.NodeBytesPerSecond)
 
 	for firstByte := range s.exemptFirstByte {
 		all := netip.PrefixFrom(netip.AddrFrom4([4]byte{byte(firstByte)}), 8)

@@ -37,10 +37,9 @@ func (c *SigningConfig) validate(problems *apierr.Problems) {
 
 // signingState holds the signature cache, budgets and clock that a server's workers share for signed zones.
 type signingState struct {
-	cache       *sigcache.Cache
-	tcpBudget   *limit.Budget  // shared by all TCP connections; each UDP worker has its own
-	byteLimiter *limit.Limiter // nil if large responses are not limited
-	origin      atomic.Int64   // the signing time at Server.epoch, in Unix nanoseconds; 0: use the wall clock
+	cache     *sigcache.Cache
+	tcpBudget *limit.Budget // shared by all TCP connections; each UDP worker has its own
+	origin    atomic.Int64  // the signing time at Server.epoch, in Unix nanoseconds; 0: use the wall clock
 
 	_         [64]byte // keeps writes to obstacles off the cache line that every worker reads
 	obstacles [answer.NumObstacles]atomic.Uint64
@@ -56,9 +55,6 @@ func (s *signingState) init(c Config) {
 
 	s.cache = sigcache.New(unseal, int64(c.Signing.CacheMiB)<<20)
 	s.tcpBudget = limit.NewBudget(c.Signing.CPUPercent * max(1, runtime.GOMAXPROCS(0)/2))
-	if n := *c.RateLimit.SignedBytesPerSecond; n > 0 {
-		s.byteLimiter = limit.New(n)
-	}
 }
 
 // SigningTime returns the current time of the clock that dates signatures.
@@ -96,17 +92,6 @@ func (s *Server) CheckSigning() (problem error) {
 		}
 	}
 	return problem
-}
-
-// limitSignedBytes returns out, a signed response that exceeds the amplification factor, or a truncated response if the
-// client's network has used up its bytes per second.
-func (w *worker) limitSignedBytes(dst, out []byte) []byte {
-	bytes := w.server.signing.byteLimiter
-	if bytes == nil || bytes.TakeN(limit.Key{Client: w.request.Client}, w.now, len(out)-len(dst)) {
-		return out
-	}
-	w.tally.slipped++
-	return w.responder.Slip(dst)
 }
 
 // noteObstacle counts a signing obstacle, and reports whether the query must wait and be retried. Only TCP queries

@@ -71,9 +71,7 @@ func TestSignedResponsesAreLimitedByBytes(t *testing.T) {
 	}
 
 	q.IsEdns0().SetDo(false)
-	if !s.queryFrom(t, "udp", "127.0.2.1", q).Truncated {
-		t.Error("the factor does not hold without DO")
-	}
+	eventually(t, "large responses without DO are truncated", func() bool { return s.queryFrom(t, "udp", "127.0.2.1", q).Truncated })
 }
 
 func TestTCPWaitsForTheSigningBudget(t *testing.T) {

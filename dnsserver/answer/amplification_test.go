@@ -54,8 +54,8 @@ $GENERATE 1-30 fat2 IN TXT "record $ of a text that is as long as texts are wont
 	return z.String()
 }
 
-// S-02: without a valid cookie, every UDP response is less than four times the size of its query, for any type, with or
-// without EDNS.
+// S-02: without a valid cookie, a UDP response is either less than four times the size of its query, or amplified and
+// can be shrunk to that, for any type, with or without EDNS.
 func TestAmplification(t *testing.T) {
 	v := viewOf(t, stateOf(t, map[string]string{"example.test": amplificationZone()}), noLocal)
 	r := newResponder()
@@ -90,6 +90,13 @@ func TestAmplification(t *testing.T) {
 
 				packet := message(0, 1, 0, 0, n, question(name, uint16(typ)), o.opt)
 				b := r.Respond(v, buf, &Request{Packet: packet, Client: resolver, Keys: keys, Now: now})
+				if large := len(b)+ipHeaders >= 4*(len(packet)+ipHeaders); r.Outcome.Amplified != large {
+					t.Errorf("%s type %d, %s: %d bytes for %d: Amplified = %v", name, typ, o.text, len(b), len(packet), !large)
+				}
+				if r.Outcome.Amplified {
+					b = r.Shrink(buf)
+				}
+
 				ratio := float64(len(b)+ipHeaders) / float64(len(packet)+ipHeaders)
 				if ratio >= 4 {
 					t.Errorf("%s type %d, %s: %d bytes for %d", name, typ, o.text, len(b), len(packet))
@@ -112,7 +119,7 @@ func TestAmplification(t *testing.T) {
 	t.Logf("at most %.2f (%s); without IP headers a type's at most %.2f; %d truncated", worst, worstAt, worstBare, truncated)
 }
 
-// Ordinary records are not truncated, even for clients without a cookie.
+// Ordinary records are not truncated, even for clients without a cookie whose network has used up its bytes.
 func TestOrdinaryAnswersAreNotTruncated(t *testing.T) {
 	v := viewOf(t, stateOf(t, map[string]string{"example.test": amplificationZone()}), noLocal)
 	for _, c := range []struct {
@@ -154,6 +161,9 @@ func TestOrdinaryAnswersAreNotTruncated(t *testing.T) {
 				req.Keys = keys
 				req.Now = now
 				r.Respond(v, nil, &req)
+				if r.Outcome.Amplified {
+					r.Shrink(nil)
+				}
 
 				whole := c.whole || free.what == "TCP"
 				if free.what == "exempt" && !whole {
@@ -172,15 +182,15 @@ func TestOrdinaryAnswersAreNotTruncated(t *testing.T) {
 		r := newResponder()
 		r.Amplification = 4
 		r.Respond(v, nil, &Request{Packet: message(0, 1, 0, 0, 1, question("thirteen.example.test", dns.TypeA), opt(0, 0, what)), Client: resolver, Keys: keys, Now: now})
-		if r.Outcome.Truncated == whole {
-			t.Errorf("thirteen addresses with options %q: truncated %v", what, r.Outcome.Truncated)
+		if (r.Outcome.Truncated || r.Outcome.Amplified) == whole {
+			t.Errorf("thirteen addresses with options %q: %+v", what, r.Outcome)
 		}
 	}
 
 	r := newResponder()
 	r.Amplification = 4
 	r.Respond(v, nil, &Request{Packet: message(0, 1, 0, 0, 1, question("fat.example.test", dns.TypeTXT), opt(0, 0, cookieOption(client+goodCookie(client, now)))), Client: resolver, Keys: keys, Now: now})
-	if r.Outcome.Truncated || !r.Outcome.Verified {
+	if r.Outcome.Truncated || r.Outcome.Amplified || !r.Outcome.Verified {
 		t.Error("with a good cookie the limit on amplification holds all the same")
 	}
 }

@@ -17,8 +17,8 @@
 //     FORMERR; MAILA and MAILB get NOTIMP.
 //   - RD and DO are copied from the query; CD, AD and the reserved bits are not.
 //   - A query with a cookie (package cookie) gets its answer and a valid cookie, even if its own was invalid. Over UDP,
-//     a response to a client without a valid cookie is truncated before it reaches Options.Amplification times the
-//     query's size, so the client retries over TCP. Errors to such a client are never larger than its query, even if
-//     that drops the cookie.
+//     a response to a client without a valid cookie is amplified once it reaches Options.Amplification times the
+//     query's size, and the server limits those. Errors to such a client are never larger than its query, even if that
+//     drops the cookie.
 //   - Health never changes an RCODE.
 package answer

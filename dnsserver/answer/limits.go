@@ -11,14 +11,19 @@ const ipHeaders = 28
 // spoofable reports whether the client's address may be spoofed: the query came over UDP without a valid cookie.
 func (r *Responder) spoofable() bool { return !r.req.TCP && !r.Outcome.Verified }
 
-// amplificationLimit lowers limit for a client whose address may be spoofed, so that the response stays below
-// Amplification times the query, both measured as IP packets. The result always allows a response without records.
+// amplificationLimit returns the size, at most limit, up to which a response is not amplified: if the client's address
+// may be spoofed, that is less than Amplification times the query, both measured as IP packets. The result always allows
+// a response without records.
 func (r *Responder) amplificationLimit(limit int) int {
 	if r.Amplification == 0 || r.req.Trusted || !r.spoofable() {
 		return limit
 	}
 	return min(limit, r.Amplification*(ipHeaders+len(r.req.Packet))-ipHeaders-1)
 }
+
+// Shrink appends to dst a response that is not amplified, to replace the last one from Respond. It leaves out optional
+// records, and is truncated if that is not enough.
+func (r *Responder) Shrink(dst []byte) []byte { return r.respond(r.view, dst, r.req, true) }
 
 // trimErrorOptions removes the NSID and cookie from an error response that would be larger than the query, if the
 // client's address may be spoofed (S-01). BADCOOKIE keeps its cookie.

@@ -26,7 +26,7 @@ func (r *Responder) enterSigned(p *match) bool {
 // markSigned records that the response includes data from the signed zone z.
 func (r *Responder) markSigned(z *zone) {
 	if !r.hasSignedData {
-		r.beginSigned()
+		r.hasSignedData, r.proofs = true, r.proofs[:0]
 	}
 	if z.security.denial == zonesign.DenialCompact {
 		r.extra.CO = r.q.CO

@@ -22,8 +22,8 @@ type Options struct {
 	NSID      []byte // sent on request (RFC 5001); nil for none
 	Keepalive uint16 // TCP idle timeout in units of 100 ms (RFC 7828); 0 omits it
 	Chaos     Chaos
-	// Amplification bounds the ratio of a UDP response's size to its query's, both measured as IP packets, if the
-	// client's address may be spoofed. It is 3 or more, or 0 for no limit.
+	// Amplification is the ratio of a UDP response's size to its query's, both measured as IP packets, from which the
+	// response is amplified if the client's address may be spoofed. It is 3 or more, or 0 if no response is.
 	Amplification int
 	Signatures    *sigcache.Cache // required for zones that Meridian signs
 }
@@ -61,7 +61,7 @@ type Responder struct {
 		Rcode               uint16
 		Class               limit.Class
 		Zone                uint64 // hash of the name of the question's zone; 0 for none
-		Amplified           bool   // the response is signed, and larger than Amplification allows
+		Amplified           bool   // see Options.Amplification; the caller limits these with Shrink
 		Obstacle            Obstacle
 		Cost                time.Duration // of the work that was over the budget
 	}
@@ -102,7 +102,7 @@ type Responder struct {
 	visited      [maxVisited][]byte // names looked up for additional data
 	visitedCount int
 
-	fullSize, amplificationSize int // the size limit without and with Amplification
+	amplifiedRoom int // how many bytes of the size limit only an amplified response uses
 
 	hasSignedData bool // the response includes data from a signed zone
 	prepaid       bool // the next signature is already charged to the budget
@@ -116,6 +116,11 @@ type Responder struct {
 // Respond appends the response to a request to dst, or returns dst unchanged if there is none. No query should make it
 // panic, but servers recover from panics anyway.
 func (r *Responder) Respond(v *View, dst []byte, req *Request) []byte {
+	return r.respond(v, dst, req, false)
+}
+
+// respond is like Respond. If shrink is set, the response is not amplified.
+func (r *Responder) respond(v *View, dst []byte, req *Request, shrink bool) []byte {
 	r.Outcome.Answered = true
 	r.Outcome.Truncated = false
 	r.Outcome.Verified = false
@@ -152,7 +157,7 @@ func (r *Responder) Respond(v *View, dst []byte, req *Request) []byte {
 		}
 	}
 
-	r.begin(v, dst, req, verdict)
+	r.begin(v, dst, req, verdict, shrink)
 	if req.Asked != nil && r.tryFastPath(req.Asked) {
 		return r.finish()
 	}
@@ -183,7 +188,7 @@ func (r *Responder) headerOnly(dst []byte, rcode uint16) []byte {
 }
 
 // begin resets the responder, computes the size limit and the EDNS options, and starts the response message.
-func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.ParseResult) {
+func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.ParseResult, shrink bool) {
 	r.view, r.req = v, req
 	r.rcode = wire.NoError
 	r.flags = r.q.Flags & wire.FlagRD
@@ -234,8 +239,12 @@ func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.ParseR
 		limit = min(limit, int(req.MaxUDP))
 	}
 
-	r.fullSize, r.amplificationSize = limit, r.amplificationLimit(limit)
-	r.b.Start(dst, q, r.amplificationSize, reserve)
+	small := r.amplificationLimit(limit)
+	if shrink {
+		limit = small
+	}
+	r.amplifiedRoom = limit - small
+	r.b.Start(dst, q, limit, reserve)
 }
 
 // rejectionRcode returns the RCODE for a query that is answered without a lookup, or NoError. It also sets any extended
@@ -283,6 +292,7 @@ const (
 func (r *Responder) finish() []byte {
 	r.Outcome.Rcode = r.rcode
 	r.Outcome.Truncated = r.flags&wire.FlagTC != 0
+	r.Outcome.Amplified = r.b.Available() < r.amplifiedRoom
 	r.Outcome.Class = r.rateLimitClass()
 	if r.Outcome.Class == limit.Error {
 		r.Outcome.Zone = 0 // errors are rate-limited per client network only
@@ -292,7 +302,6 @@ func (r *Responder) finish() []byte {
 	}
 
 	r.trimErrorOptions()
-	r.Outcome.Amplified = r.hasSignedData && r.b.Available() < r.fullSize-r.amplificationSize && r.q.DO
 	r.extra.Scope = r.responseScope()
 	return r.b.Finish(r.flags, r.rcode, &r.extra)
 }

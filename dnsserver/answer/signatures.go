@@ -140,15 +140,6 @@ func (r *Responder) chargeBudget(cost time.Duration, invented bool) bool {
 	return true
 }
 
-// beginSigned prepares for the first signed zone that a response touches. With DO set, the amplification factor no
-// longer limits the size: the server limits such responses by bytes per second.
-func (r *Responder) beginSigned() {
-	r.hasSignedData, r.proofs = true, r.proofs[:0]
-	if r.q.DO {
-		r.b.RaiseLimit(r.fullSize - r.amplificationSize)
-	}
-}
-
 // endSigned writes the proofs. If the response is incomplete, it removes all records, so that none is sent without its
 // signature or proof.
 func (r *Responder) endSigned() {

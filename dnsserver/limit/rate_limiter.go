@@ -1,6 +1,6 @@
 // Package limit implements response rate limiting (S-01), which keeps a server from being used to flood a victim whose
-// address is spoofed in queries. It also has [Budget], which limits CPU time. It must not know about DNS messages or
-// zones' contents, and reads no clock. Start reading at [Limiter.Take].
+// address is spoofed in queries. It also has [ByteLimiter], for large responses, and [Budget], which limits CPU time. It
+// must not know about DNS messages or zones' contents, and reads no clock. Start reading at [Limiter.Take].
 //
 // Responses are counted per [Key]: the client's network (an IPv4 /24 or an IPv6 /56), the zone and the response class.
 // The key has the zone rather than the name, because random names, including those under a wildcard, would otherwise
@@ -11,8 +11,8 @@
 // The default is 500 responses per second per key, with a burst of one second's worth. For a /24 of resolvers without
 // cookies, that allows one cache miss every 2 ms. With a TTL of 30 s, it supports 15,000 combinations of steered name
 // and client subnet in steady use, more than public resolvers are known to query in one zone from one /24. A victim
-// receives at most 500 full responses per second of each class, or about 1.2 Mbit/s with the default amplification
-// limit. The others are about as small as their queries.
+// receives at most 500 full responses per second of each class, or about 1.2 Mbit/s, and 2 Mbit/s in all of those
+// that exceed the default amplification. The others are about as small as their queries.
 //
 // A real resolver is never locked out. Every response over the limit is sent truncated, so the resolver retries over
 // TCP, which proves its address and is not limited. Dropping some would make PowerDNS Recursor take the server for dead.

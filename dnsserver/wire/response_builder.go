@@ -71,9 +71,6 @@ func (b *Builder) Start(dst []byte, q *Query, limit, reserve int) {
 // Clear removes all records from the response to q.
 func (b *Builder) Clear(q *Query) { b.Start(b.buf[:b.start], q, b.limit, 0) }
 
-// RaiseLimit raises the size limit by the given number of bytes.
-func (b *Builder) RaiseLimit(by int) { b.limit += by }
-
 // Target returns the offset of the last name written in RDATA, or 0 if a compression pointer cannot reach it.
 func (b *Builder) Target() int { return b.target }
 

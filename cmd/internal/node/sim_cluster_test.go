@@ -399,7 +399,7 @@ func (j *simJudge) startProcess(v *simVantage, stored *policy.State) {
 	simCheck(err)
 	n.journal.Initial = stored
 
-	unlimited := dnsserver.RateLimit{ResponsesPerSecond: new(0), SignedBytesPerSecond: new(0)}
+	unlimited := dnsserver.RateLimit{ResponsesPerSecond: new(0), BytesPerSecond: new(0)}
 	n.dns, err = dnsserver.New(dnsserver.Config{Listen: []string{"127.0.0.1:5300"}, RateLimit: unlimited}, &dnsserver.Sockets{}, log, nil)
 	simCheck(err)
 	n.publisher, n.started = publish.New(name, n.dns, n.events, log), time.Now()

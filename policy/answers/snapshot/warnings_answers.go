@@ -30,29 +30,21 @@ func (s *Snapshot) weightWarnings(svc *Service) []string {
 	return nil
 }
 
-// These sizes in bytes decide what a client without EDNS, and so without a cookie, gets over UDP.
+// These sizes in bytes decide what a client without EDNS gets over UDP.
 const (
 	maxPlainResponse = 512 // RFC 1035
-	ipHeaders        = 28  // IPv4 and UDP
 	optRecord        = 11
-	amplification    = 4 // the default of dns.rateLimit.amplification
 )
-
-// plainLimit returns the size of the largest UDP response to a query for a name that has no EDNS.
-func plainLimit(name dnszone.Name) int {
-	query := zonefile.AnswerSize("", name, dnszone.RRset{}) - optRecord
-	return min(maxPlainResponse, amplification*(ipHeaders+query)-ipHeaders-1)
-}
 
 // responseSize returns the size of a response with EDNS that has the set.
 func (set *AnswerSet) responseSize(name dnszone.Name) int {
 	return zonefile.AnswerSize("", name, dnszone.RRset{Type: set.Type, Data: set.Data})
 }
 
-// fitsUDPUnderAnyName reports whether sizeWarnings would be empty for every name. The shortest leaves the least room.
+// fitsUDPUnderAnyName reports whether sizeWarnings would be empty for every name. The longest leaves the least room.
 func (svc *Service) fitsUDPUnderAnyName() bool {
 	return !slices.ContainsFunc(svc.Sets, func(set AnswerSet) bool {
-		return set.responseSize(dnszone.Root)-optRecord > plainLimit(dnszone.Root)
+		return set.responseSize(dnszone.Root)+dnszone.MaxNameLength-optRecord > maxPlainResponse
 	})
 }
 
@@ -67,9 +59,9 @@ func (svc *Service) sizeWarnings() (list []string) {
 			case size > zonefile.MaxSafeResponse:
 				list = append(list, fmt.Sprintf("service %s: %s has %d %s records, giving a response of about %d bytes for %s; responses over %d need TCP, or are fragmented and may be lost (RFC 9715)",
 					svc.ID, strings.Join(set.Endpoints, ", "), len(set.Data), typ, size, name, zonefile.MaxSafeResponse))
-			case size-optRecord > plainLimit(name) && truncated == nil:
-				truncated = []string{fmt.Sprintf("service %s: the %s answer with %s makes a response of about %d bytes for %s; a client without EDNS or a DNS cookie may get only %d over UDP, and must then ask again over TCP; use fewer or shorter records",
-					svc.ID, typ, set.Endpoints[0], size-optRecord, name, plainLimit(name))}
+			case size-optRecord > maxPlainResponse && truncated == nil:
+				truncated = []string{fmt.Sprintf("service %s: the %s answer with %s makes a response of about %d bytes for %s; a client without EDNS gets only %d over UDP, and must then ask again over TCP; use fewer or shorter records",
+					svc.ID, typ, set.Endpoints[0], size-optRecord, name, maxPlainResponse)}
 			}
 		}
 	}

@@ -36,8 +36,8 @@ func TestAnswersWarnings(t *testing.T) {
 		{2, []int{1, 1}, ""},
 		{2, []int{2, 1, 1}, ""},
 		{1, []int{3, 1}, ""},
-		{11, slices.Repeat([]int{1}, 11), ""},
-		{12, slices.Repeat([]int{1}, 12), "without EDNS"},
+		{28, slices.Repeat([]int{1}, 28), ""},
+		{31, slices.Repeat([]int{1}, 31), "without EDNS"},
 	} {
 		s := withEndpoints(movesState(func(svc *policy.Service) { svc.Answers = c.answers }), weighted(c.weights...)...)
 		got := slices.DeleteFunc(mustCompile(t, nil, s).Warnings(), func(text string) bool {
