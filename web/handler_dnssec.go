@@ -101,7 +101,7 @@ func (s *server) SignZone(c *gin.Context, _ string, params api.SignZoneParams) {
 			return change.SignZone{Policy: p}, nil, err
 		}
 		keys, err := s.generateKeys(rollover.FirstKeys(z, p))
-		return change.SignZone{Policy: p, Keys: keys}, denialWarnings(z, p), err
+		return change.SignZone{Policy: p, Keys: keys}, legacyDenialWarnings(state, z, p), err
 	})
 }
 

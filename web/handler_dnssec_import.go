@@ -58,7 +58,7 @@ func (s *server) ImportZoneKeys(c *gin.Context, _ string, params api.ImportZoneK
 
 		im := newKeyImporter(&in, z, state.SigningOf(z.Name.Key()))
 		im.isSecondary = state.Fetched.Has(z.Name.Key())
-		if err := im.selectKeys(p); err != nil {
+		if err := im.selectKeys(state, p); err != nil {
 			return nil, nil, err
 		}
 
@@ -157,7 +157,7 @@ func (im *keyImporter) records() (set keySet) {
 }
 
 // selectKeys reads the files and stores the keys to propose in im.keys.
-func (im *keyImporter) selectKeys(p zonesign.Policy) error {
+func (im *keyImporter) selectKeys(state *policy.State, p zonesign.Policy) error {
 	for _, file := range im.Files {
 		pairs, err := im.readFile(file)
 		if err != nil {
@@ -189,7 +189,7 @@ func (im *keyImporter) selectKeys(p zonesign.Policy) error {
 	}
 
 	im.warnOfMissingZSK()
-	im.warnings = append(im.warnings, denialWarnings(im.zone, p)...)
+	im.warnings = append(im.warnings, legacyDenialWarnings(state, im.zone, p)...)
 	return nil
 }
 
@@ -386,13 +386,4 @@ func apexData(z *dnszone.Zone, typ uint16) [][]byte {
 		}
 	}
 	return nil
-}
-
-// denialWarnings warns if a zone was imported with NSEC3, but the policy's default would sign it with NSEC.
-func denialWarnings(z *dnszone.Zone, p zonesign.Policy) []string {
-	if p.Denial != "" || apexData(z, dnszone.TypeNSEC3PARAM) == nil {
-		return nil
-	}
-	return []string{fmt.Sprintf("zone %[1]s came with NSEC3, but Meridian signs it with NSEC, which lets anyone list its names; "+
-		"to keep NSEC3, run meridian zone sign %[1]s --denial nsec3", z.Name)}
 }

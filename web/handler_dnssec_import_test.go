@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/policy/zones/dnskey"
@@ -197,10 +198,22 @@ func TestKeyImportNamesAMissingZSK(t *testing.T) {
 	r.importKeys(ksk.bind(), zsk.bind()).wantStatus(200).contains("key " + zsk.tag() + " was skipped")
 }
 
-func TestSigningImportedZoneWarnsOfNSEC3(t *testing.T) {
+func TestSigningImportedZoneKeepsNSEC3(t *testing.T) {
+	ksk := newSignerKey(t, 257)
+	for records, want := range map[string]string{"": "nsec", "example.com. 0 NSEC3PARAM 1 0 0 -\n": "nsec3"} {
+		r := newLoadedRig(t)
+		r.call("PUT", "/zones/example.com", zoneWithKeys(ksk)+records, "Content-Type", "text/dns").wantStatus(200)
+		r.call("GET", dnssecPath, "").contains(`"denial": "nsec3"`) // which the form offers
+		r.importKeys(ksk.bind()).wantStatus(200).omits("--denial nsec3")
+		r.call("GET", dnssecPath, "").contains(`"denial": "` + want + `"`)
+	}
+}
+
+func TestSigningImportedZoneWarnsOfNSEC3BelowItsLevel(t *testing.T) {
 	ksk := newSignerKey(t, 257)
 	hashed := func() *rig {
 		r := newLoadedRig(t)
+		r.node.SetFeature(feature.HashedNames - 1)
 		r.call("PUT", "/zones/example.com", zoneWithKeys(ksk)+"example.com. 0 NSEC3PARAM 1 0 0 -\n", "Content-Type", "text/dns").wantStatus(200)
 		return r
 	}

@@ -57,6 +57,8 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 		if len(rollover.FindDamage(signing, s.cfg.Node.Open)) > 0 {
 			out.Warnings = append(out.Warnings, damageWarning(signing))
 		}
+	} else {
+		out.Denial = string(rollover.FirstDenial(z, declared.Spec, false, state.Feature))
 	}
 
 	if signing == nil && state.Presigned(z) {

@@ -4577,11 +4577,12 @@ components:
           type: string
           x-go-type: string
           enum: [nsec, compact, nsec3]
-          x-default: nsec
           description: |-
             How the zone proves that a name or type does not exist.
             `nsec` lets anyone list the zone's names.
             `compact` follows RFC 9824, and `nsec3` uses no salt and no extra iterations.
+            Without it, a signed zone keeps its kind, and a zone that is newly signed gets `nsec3`.
+            A zone whose keys are imported gets `nsec`, unless it has an NSEC3PARAM record.
         validity: {$ref: '#/components/schemas/Duration', description: 'How long signatures are valid: 4s to 365d, 14d by default. They are renewed when half is left, so no TTL should be longer than half of this.'}
         keyTTL:
           type: [integer, string]
@@ -4650,7 +4651,7 @@ components:
         dsWithoutKey: {type: boolean, description: 'The parent has DS records and none matches a key in use, so validation fails.'}
         keyWithoutDs: {type: boolean, description: 'A DS record is ready, but not every server of the parent has it.'}
         overridable: {type: boolean, description: 'The zone is waiting for its delegated servers. An admin can end that wait with `POST /zones/{zone}/dnssec/override`.'}
-        denial: {type: string, description: The kind of denial in use.}
+        denial: {type: string, description: 'The kind of denial in use, or for an unsigned zone the kind that it would get with new keys.'}
         validity: {$ref: '#/components/schemas/Duration', description: How long signatures are valid.}
         keyTTL: {type: integer, format: uint32, description: The TTL of the DNSKEY records.}
         policy: {$ref: '#/components/schemas/SigningPolicy'}

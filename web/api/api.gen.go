@@ -2648,7 +2648,7 @@ type Dnssec struct {
 	// Action What you need to do. Absent if there is nothing.
 	Action string `json:"action,omitempty,omitzero"`
 
-	// Denial The kind of denial in use.
+	// Denial The kind of denial in use, or for an unsigned zone the kind that it would get with new keys.
 	Denial string `json:"denial,omitempty,omitzero"`
 
 	// Ds All DS records that the parent should have, as master-file lines. Empty while publishing one would be unsafe.
@@ -9482,6 +9482,8 @@ type SigningPolicy struct {
 	// Denial How the zone proves that a name or type does not exist.
 	// `nsec` lets anyone list the zone's names.
 	// `compact` follows RFC 9824, and `nsec3` uses no salt and no extra iterations.
+	// Without it, a signed zone keeps its kind, and a zone that is newly signed gets `nsec3`.
+	// A zone whose keys are imported gets `nsec`, unless it has an NSEC3PARAM record.
 	Denial string `json:"denial,omitempty,omitzero"`
 
 	// KeyTTL The TTL of the DNSKEY, CDS and CDNSKEY records, which can be at most half of `validity`.

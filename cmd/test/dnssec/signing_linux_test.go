@@ -24,7 +24,10 @@ func TestLab(t *testing.T) {
 	a := l.watchValidators(labZones, labQuestions)
 	l.assertFails("meridian zone export --signed nsec.com", "not signed")
 	l.assertFails("meridian zone check --dnssec nsec.com"+labCheckFlags, "is insecure")
-	l.runForEachZone("zone sign ZONE --denial DENIAL" + labSignFlags)
+	l.sh("meridian zone sign nsec3.com" + labSignFlags) // the default
+	l.sh("meridian zone sign nsec.com --denial nsec" + labSignFlags)
+	l.sh("meridian zone sign compact.com --denial compact" + labSignFlags)
+	l.runForEachZone("zone status ZONE | grep -q 'Denial is DENIAL[.]'")
 	l.driveToState(labZones, "secure", nil)
 	a.outlastCaches()
 	a.secure.Store(true)

@@ -23,7 +23,7 @@ type Policy struct {
 	Owner       *string         `json:"owner,omitempty"`       // who manages it; see OwnerName
 	Algorithm   Algorithm       `json:"algorithm,omitempty"`   // default that of the zone's keys, or ECDSA P-256
 	Keys        string          `json:"keys,omitempty"`        // default as the zone's keys are, or KeysCombined
-	Denial      Denial          `json:"denial,omitempty"`      // default DenialNSEC
+	Denial      Denial          `json:"denial,omitempty"`      // default as the zone is signed, or see rollover.FirstDenial
 	Validity    units.Duration  `json:"validity,omitempty"`    // default DefaultValidity
 	KeyTTL      units.Seconds   `json:"keyTTL,omitempty"`      // default the SOA record's TTL, at most an hour
 	KSKLifetime units.Duration  `json:"kskLifetime,omitempty"` // also of a combined key; default unlimited
@@ -118,8 +118,8 @@ func (s *Policy) Validate(at string, p *apierr.Problems) {
 	if !slices.Contains([]Denial{"", DenialNSEC, DenialCompact, DenialNSEC3}, s.Denial) {
 		p.Add(at+"/denial", "must be nsec, compact or nsec3, not %q", s.Denial)
 	}
-	if longest := dnszone.MaxNameLength - 33; s.Denial == DenialNSEC3 && len(s.Name) > longest { // RFC 5155 section 10.1
-		p.Add(at+"/denial", "a zone name of over %d octets is too long for nsec3; use nsec or compact", longest)
+	if s.Denial == DenialNSEC3 && len(s.Name) > MaxNSEC3Zone {
+		p.Add(at+"/denial", "a zone name of over %d octets is too long for nsec3; use nsec or compact", MaxNSEC3Zone)
 	}
 
 	within("/validity", s.Validity, 4*time.Second, 365*day)
@@ -165,3 +165,6 @@ const (
 	DenialCompact Denial = "compact" // RFC 9824
 	DenialNSEC3   Denial = "nsec3"   // no salt, no extra iterations (RFC 9276)
 )
+
+// MaxNSEC3Zone is the length in octets of the longest zone name that leaves room for a hash (RFC 5155 section 10.1).
+const MaxNSEC3Zone = dnszone.MaxNameLength - 33

@@ -28,6 +28,7 @@ type Signing struct {
 	Imported     bool           `json:"imported,omitempty"`     // the keys were in use elsewhere, so the parent may have their DS
 	Trusted      bool           `json:"trusted,omitempty"`      // the parent has been seen with a DS record for one of the keys
 	FormerKeyTTL uint32         `json:"formerKeyTTL,omitempty"` // a higher KeyTTL that a lagging server may still give out
+	FormerDenial Denial         `json:"formerDenial,omitempty"` // Denial before the policy named one; from feature.HashedNames
 	KeysLinger   int64          `json:"keysLinger,omitempty"`   // until when a DNSKEY set with an earlier TTL may be cached
 }
 

@@ -340,9 +340,9 @@ func (tx *txn) checkSigningPolicyIfMatch(zone dnszone.Name) error {
 	return tx.checkIfMatch("the signing policy of "+zone.String(), p.Rev)
 }
 
-// signingNow returns the log index and clock of the current change.
+// signingNow returns the log index, clock and feature level of the current change.
 func (tx *txn) signingNow() rollover.LogPosition {
-	return rollover.LogPosition{Index: tx.Index, Clock: tx.Clock}
+	return rollover.LogPosition{Index: tx.Index, Clock: tx.Clock, Level: tx.Feature}
 }
 
 // largestTTL returns the largest TTL of the zone's records and steered names.

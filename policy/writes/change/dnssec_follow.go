@@ -192,7 +192,12 @@ func (tx *txn) followSigningPolicy(zone dnszone.Name) error {
 		}
 
 		if !sameJSON(s.Policy, p.Spec) {
-			s = rollover.Configure(s, z, p.Spec, tx.signingNow())
+			configure := rollover.Configure
+			if tx.change.Undoes != 0 || tx.isRollback || tx.isRestore {
+				configure = rollover.Revert
+			}
+
+			s = configure(s, z, p.Spec, tx.signingNow())
 			tx.putSigning(s)
 			if rollover.Outdated(s) {
 				tx.warnSigning(zone, "this policy starts a rollover to new keys, which will need a new DS record")

@@ -22,7 +22,7 @@ func Start(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zonesign.K
 	if err := cmp.Or(err, order.check(keys)); err != nil {
 		return nil, err
 	}
-	return newSigning(z, secondary, p, keys, now)
+	return newSigning(z, secondary, p, FirstDenial(z, p, false, now.Level), keys, now)
 }
 
 // Import signs a zone with the keys that signed it elsewhere.
@@ -36,7 +36,7 @@ func Import(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zonesign.
 		return nil, err
 	}
 
-	s, err := newSigning(z, secondary, p, keys, now)
+	s, err := newSigning(z, secondary, p, FirstDenial(z, p, true, now.Level), keys, now)
 	if err != nil {
 		return nil, err
 	}
@@ -49,8 +49,8 @@ func Import(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zonesign.
 }
 
 // newSigning returns a zone's first Signing. A secondary zone that arrives signed starts on standby.
-func newSigning(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zonesign.Key, now LogPosition) (*zonesign.Signing, error) {
-	s := &zonesign.Signing{Zone: z.Name, Steps: []zonesign.Step{stepSign}}
+func newSigning(z *dnszone.Zone, secondary bool, p zonesign.Policy, denial zonesign.Denial, keys []zonesign.Key, now LogPosition) (*zonesign.Signing, error) {
+	s := &zonesign.Signing{Zone: z.Name, Denial: denial, Policy: p, Steps: []zonesign.Step{stepSign}}
 	addKeys(s, keys, now)
 	s = Configure(s, z, p, now)
 
@@ -99,7 +99,7 @@ func Repair(was *zonesign.Signing, keys []zonesign.Key, now LogPosition) (*zones
 func Configure(was *zonesign.Signing, z *dnszone.Zone, p zonesign.Policy, now LogPosition) *zonesign.Signing {
 	s := clone(was)
 	s.Policy = p
-	s.Denial = cmp.Or(p.Denial, zonesign.DenialNSEC)
+	s.Denial, s.FormerDenial = nextDenial(was, p, now.Level)
 	s.Validity = cmp.Or(p.Validity, zonesign.DefaultValidity)
 
 	quarter := uint32(time.Duration(s.Validity) / 4 / time.Second)

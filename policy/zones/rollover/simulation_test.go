@@ -47,7 +47,7 @@ type simulation struct {
 
 func newSimulation(t *testing.T, seed uint64) *simulation {
 	sim := &simulation{
-		T: t, random: rand.New(rand.NewPCG(seed, 1)), now: LogPosition{1, 1}, zone: dnszone.New(dnszone.MustName("example.com")),
+		T: t, random: rand.New(rand.NewPCG(seed, 1)), now: LogPosition{Index: 1, Clock: 1}, zone: dnszone.New(dnszone.MustName("example.com")),
 		ds: cache[keySet]{}, signatures: cache[keySet]{}, keys: cache[keyAnswer]{},
 	}
 

@@ -74,6 +74,7 @@ var steps = map[zonesign.Step]stepSpec{
 type LogPosition struct {
 	Index uint64
 	Clock int64
+	Level int // the feature level in force there
 }
 
 // Findings holds the leader's observations of a zone.

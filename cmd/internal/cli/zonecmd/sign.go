@@ -34,7 +34,7 @@ func signingPolicyFields(p *api.SigningPolicy) []signingPolicyField {
 	return []signingPolicyField{
 		{"algorithm", &p.Algorithm, "ecdsap256sha256 (13, the default), ed25519 (15) or rsasha256 (8)"},
 		{"keys", &p.Keys, "combined (the default), or split for a KSK and a ZSK"},
-		{"denial", &p.Denial, "nsec (the default), compact or nsec3"},
+		{"denial", &p.Denial, "nsec3 (the default with new keys), nsec or compact"},
 		{"validity", &p.Validity, "how long signatures are valid (default 14d)"},
 		{"ksk-lifetime", &p.KskLifetime, "roll the KSK or combined key at this age, such as 365d, or unlimited"},
 		{"zsk-lifetime", &p.ZskLifetime, "roll the ZSK at this age, such as 90d, or unlimited"},
@@ -162,7 +162,8 @@ caches, and every server that the parent delegates to answers signed, meridian z
 prints the DS record to give to your registrar.
 
 On a signed zone, this changes the settings you name and cancels an unfinished unsign.
-An empty value restores a default. A new algorithm or key scheme starts a rollover.
+An empty value restores a default, but the zone keeps its kind of denial until you name
+another. A new algorithm or key scheme starts a rollover.
 
 To move in a zone that already has a DS record, see meridian zone key --help.`,
 		Example: "  meridian zone sign example.com\n  meridian zone sign example.com --keys split --zsk-lifetime 90d",

@@ -125,7 +125,7 @@ func (rs *rolloverScheduler) commitFindings(ctx context.Context) {
 	for range len(rs.done) {
 		inspected := <-rs.done
 		finished = append(finished, inspected)
-		if next := inspected.Next(s, rollover.LogPosition{Index: s.Index + 1, Clock: rs.Clock()}); !reflect.DeepEqual(next, s.SigningOf(inspected.Zone.Key())) {
+		if next := inspected.Next(s, rollover.LogPosition{Index: s.Index + 1, Clock: rs.Clock(), Level: s.Feature}); !reflect.DeepEqual(next, s.SigningOf(inspected.Zone.Key())) {
 			changed = append(changed, inspected.ZoneFindings)
 		}
 	}
