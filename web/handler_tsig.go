@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
@@ -43,6 +44,9 @@ func (s *server) ListTSIGKeys(c *gin.Context) {
 		item := api.TSIGKey{
 			Name: k.Name.String(), Algorithm: k.Algorithm, Grants: zonefile.FormatGrants(k.Grants), UpdatesPerMinute: k.UpdateRate(),
 			SkipReview: k.SkipReview, Rolling: len(k.Previous) > 0, UsedBy: users[k.Name], CreatedAt: time.Unix(0, k.CreatedAt).UTC(),
+		}
+		if state.Feature >= feature.NarrowGrants {
+			item.WideGrants = zonefile.FormatGrants(slices.DeleteFunc(slices.Clone(k.Grants), func(g tsigkey.Grant) bool { return !g.Wide() }))
 		}
 		if k.RolledAt != 0 {
 			item.RolledAt = time.Unix(0, k.RolledAt).UTC()

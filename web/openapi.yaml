@@ -8779,6 +8779,7 @@ components:
         name: {type: string, description: The key name.}
         algorithm: {type: string, description: The HMAC algorithm.}
         grants: {type: array, items: {type: string}, description: What the key may update.}
+        wideGrants: {type: array, items: {type: string}, description: 'The grants without types that also cover NS, SOA and DS, because they were made before feature level 21.'}
         updatesPerMinute: {type: integer, description: The rate limit on each node.}
         skipReview: {type: boolean, description: Review rules do not apply to the key's updates.}
         rolling: {type: boolean, description: The previous secret is still valid.}
@@ -8802,7 +8803,7 @@ components:
         name: {type: string, description: 'The key name, written like a host name. Both sides must use the same one.'}
         algorithm: {type: string, description: 'hmac-sha256 (the default), hmac-sha384, hmac-sha512, hmac-sha224, hmac-sha1 or hmac-md5.'}
         secret: {type: string, description: 'An existing secret of 16 to 1024 bytes, in base64. By default Meridian generates one.'}
-        grants: {type: array, items: {type: string}, description: 'What the key may update; by default nothing. Each is `NAME`, `*.NAME`, `subtree:NAME` or `acme:NAME`, optionally followed by a space and comma-separated types.'}
+        grants: {type: array, items: {type: string}, description: 'What the key may update; by default nothing. Each is `NAME`, `*.NAME`, `subtree:NAME` or `acme:NAME`, optionally followed by a space and comma-separated types. A new grant without types covers all but NS, SOA and DS.'}
         updatesPerMinute: {type: integer, minimum: 0, maximum: 1000000, description: 'The rate limit on each node. 0 means the default, 6000.'}
         skipReview: {type: boolean, description: 'Exempt the key''s updates from review rules, which refuse them otherwise.'}
       examples: [{"name": "dhcp", "grants": ["*.dyn.example.com A,AAAA,DHCID"]}]
@@ -8811,7 +8812,7 @@ components:
       type: object
       additionalProperties: false
       properties:
-        grants: {type: array, items: {type: string}, description: Replaces all grants., x-go-type-skip-optional-pointer: false}
+        grants: {type: array, items: {type: string}, description: 'Replaces all grants. One that the key already has keeps its meaning.', x-go-type-skip-optional-pointer: false}
         updatesPerMinute: {type: integer, minimum: 0, maximum: 1000000, description: 'The rate limit on each node. 0 means the default, 6000.', x-go-type-skip-optional-pointer: false}
         skipReview: {type: boolean, description: Exempt the key's updates from review rules., x-go-type-skip-optional-pointer: false}
       examples: [{"updatesPerMinute": 60}]

@@ -10106,13 +10106,16 @@ type TSIGKey struct {
 
 	// UsedBy The objects that refer to the key.
 	UsedBy []string `json:"usedBy,omitempty,omitzero"`
+
+	// WideGrants The grants without types that also cover NS, SOA and DS, because they were made before feature level 21.
+	WideGrants []string `json:"wideGrants,omitempty,omitzero"`
 }
 
 // TSIGKeyEdit Changes to a TSIG key.
 //
 // Examples: {"updatesPerMinute":60}
 type TSIGKeyEdit struct {
-	// Grants Replaces all grants.
+	// Grants Replaces all grants. One that the key already has keeps its meaning.
 	Grants *[]string `json:"grants,omitempty"`
 
 	// SkipReview Exempt the key's updates from review rules.
@@ -10164,7 +10167,7 @@ type TSIGKeyWrite struct {
 	// Algorithm hmac-sha256 (the default), hmac-sha384, hmac-sha512, hmac-sha224, hmac-sha1 or hmac-md5.
 	Algorithm string `json:"algorithm,omitempty,omitzero"`
 
-	// Grants What the key may update; by default nothing. Each is `NAME`, `*.NAME`, `subtree:NAME` or `acme:NAME`, optionally followed by a space and comma-separated types.
+	// Grants What the key may update; by default nothing. Each is `NAME`, `*.NAME`, `subtree:NAME` or `acme:NAME`, optionally followed by a space and comma-separated types. A new grant without types covers all but NS, SOA and DS.
 	Grants []string `json:"grants,omitempty,omitzero"`
 
 	// Name The key name, written like a host name. Both sides must use the same one.

@@ -37,7 +37,7 @@ func TestE2EUpdatesLikeBIND(t *testing.T) {
 func compareUpdates(t *testing.T, c *harness.Cluster, seed uint64, rounds int) {
 	bind := peertest.NewNameserver(t, peertest.BIND)
 	c.Must(c.CallAPI(0, http.MethodPut, "/zones/dyn.test", "text/dns", []byte(updatedZone), nil))
-	key := createUpdateKey(c, "both", "--grant", "subtree:dyn.test")
+	key := createUpdateKey(c, "both", "--grant", "subtree:dyn.test", "--grant", "subtree:dyn.test NS,SOA,DS")
 	c.Must(c.CallAPI(0, http.MethodPut, "/zone-transfers/dyn", "application/json", []byte(`{"name":"dyn","zones":["dyn.test"],"key":"both"}`), nil))
 	bind.Key = &key
 	bind.Start(peertest.Zone{Name: "dyn.test", Text: updatedZone, Updates: true})

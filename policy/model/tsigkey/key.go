@@ -46,6 +46,11 @@ func (k *Key) Allows(name dnszone.Name, typ uint16) bool {
 	return slices.ContainsFunc(k.Grants, func(g Grant) bool { return g.covers(name) && g.hasType(typ) })
 }
 
+// LeavesOut reports whether a grant covers a name, but leaves a type out because it is narrow.
+func (k *Key) LeavesOut(name dnszone.Name, typ uint16) bool {
+	return needsListing(typ) && slices.ContainsFunc(k.Grants, func(g Grant) bool { return g.Narrow && g.covers(name) })
+}
+
 // GrantMatch selects how a grant matches names.
 type GrantMatch string
 
@@ -61,7 +66,18 @@ const (
 type Grant struct {
 	Match GrantMatch   `json:"match"`
 	Name  dnszone.Name `json:"name"`
-	Types []uint16     `json:"types,omitempty"` // empty for all types
+	Types []uint16     `json:"types,omitempty"` // empty for all types, unless Narrow is set
+	// Narrow leaves NS, SOA and DS out of a grant without types. It is set when the grant is stored, from
+	// feature.NarrowGrants.
+	Narrow bool `json:"narrow,omitempty"`
+}
+
+// Wide reports whether the grant covers NS, SOA and DS without listing them.
+func (g Grant) Wide() bool { return len(g.Types) == 0 && g.Match != GrantACME && !g.Narrow }
+
+// needsListing reports whether a type decides who serves a zone, so that a narrow grant leaves it out.
+func needsListing(typ uint16) bool {
+	return typ == dnszone.TypeNS || typ == dnszone.TypeSOA || typ == dnszone.TypeDS
 }
 
 // covers reports whether the grant applies to name, regardless of record type.
@@ -85,6 +101,9 @@ func (g Grant) covers(name dnszone.Name) bool {
 func (g Grant) hasType(typ uint16) bool {
 	if g.Match == GrantACME {
 		return typ == dnszone.TypeANY || typ == dnszone.TypeTXT
+	}
+	if g.Narrow {
+		return !needsListing(typ)
 	}
 	return typ == dnszone.TypeANY || len(g.Types) == 0 || slices.Contains(g.Types, typ)
 }

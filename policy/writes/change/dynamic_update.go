@@ -208,6 +208,8 @@ func (u *zoneUpdater) authorize(key *tsigkey.Key, r UpdateRecord) error {
 
 	steered := u.steered[r.Name]
 	switch {
+	case !key.Allows(r.Name, r.Type) && key.LeavesOut(r.Name, r.Type):
+		return refused.errorf("key %s has no grant for %s, because a grant without types leaves out NS, SOA and DS; add one that lists the type, with meridian tsig set", key.Name, r)
 	case !key.Allows(r.Name, r.Type):
 		return refused.errorf("key %s has no grant for %s; see meridian tsig list", key.Name, r)
 	case u.managedByDNSSEC(r.Name, r.Type):

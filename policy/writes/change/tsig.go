@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 )
@@ -124,6 +125,11 @@ func (tx *txn) putTSIGKey(k tsigkey.Key) error {
 		return err
 	}
 
+	if tx.Feature >= feature.NarrowGrants {
+		stored, _ := tx.TSIGKeys.Get(k.Name.Key())
+		k.Grants = narrowNewGrants(k.Grants, stored.Grants)
+	}
+
 	tx.warnOfGrants(&k)
 	before := tx.TSIGKeys.Sum()
 	tx.TSIGKeys.Set(k.Name.Key(), k)
@@ -131,6 +137,19 @@ func (tx *txn) putTSIGKey(k tsigkey.Key) error {
 		tx.bumpRevision()
 	}
 	return nil
+}
+
+// narrowNewGrants returns grants with those narrowed that have no types, except for the ones that are stored as wide. Both
+// have the same text, so writing a key's grants again changes nothing.
+func narrowNewGrants(grants, stored []tsigkey.Grant) []tsigkey.Grant {
+	grants = slices.Clone(grants)
+	for i, g := range grants {
+		isStored := func(old tsigkey.Grant) bool { return old.Wide() && old.Match == g.Match && old.Name == g.Name }
+		if g.Wide() && !slices.ContainsFunc(stored, isStored) {
+			grants[i].Narrow = true
+		}
+	}
+	return grants
 }
 
 // tsigPrefix starts the ID of a TSIG key in the audit log.

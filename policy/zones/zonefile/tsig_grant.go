@@ -23,7 +23,7 @@ func ParseGrant(text string) (g tsigkey.Grant, err error) {
 
 	for word := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(fields[1:], " "), ",", " ")) {
 		if strings.EqualFold(word, "ANY") {
-			return g, errors.New("to grant every type, leave the types out")
+			return g, errors.New("to grant every type, leave the types out, and add a second grant that lists NS,SOA,DS")
 		}
 
 		typ, err := ParseType(word)

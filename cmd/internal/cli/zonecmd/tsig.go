@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -17,7 +18,8 @@ import (
 )
 
 const grantHelp = `A key can update only what its grants cover. Keys for zone transfers need no grants.
-A grant is a full name, followed by record types if you want to limit them:
+A grant is a full name, followed by record types. Without any, a new grant covers all
+types but NS, SOA and DS:
 
   host.example.com          that name
   'host.example.com A,AAAA' only its addresses
@@ -66,13 +68,24 @@ func tsigListCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 						state = "rolling"
 					}
 					rows = append(rows, []string{
-						k.Name, k.Algorithm, state, strconv.Itoa(k.UpdatesPerMinute), cmdutil.OrDash(cmdutil.ShortList(k.UsedBy)), cmdutil.OrDash(strings.Join(k.Grants, "; ")),
+						k.Name, k.Algorithm, state, strconv.Itoa(k.UpdatesPerMinute), cmdutil.OrDash(cmdutil.ShortList(k.UsedBy)), cmdutil.OrDash(describeGrants(k)),
 					})
 				}
 				cmdutil.PrintTable(out, []string{"NAME", "ALGORITHM", "STATE", "UPDATES/MIN", "USED BY", "GRANTS"}, rows)
 			})
 		},
 	}
+}
+
+// describeGrants returns a key's grants on one line, and marks those that cover more than a new one would.
+func describeGrants(k api.TSIGKey) string {
+	list := slices.Clone(k.Grants)
+	for i, grant := range list {
+		if slices.Contains(k.WideGrants, grant) {
+			list[i] += " (also NS, SOA and DS)"
+		}
+	}
+	return strings.Join(list, "; ")
 }
 
 // findTSIGKey connects to the API and looks up a TSIG key by name.
@@ -148,6 +161,11 @@ func tsigUndoCommand(old api.TSIGKey, edit api.TSIGKeyEdit) []string {
 	if edit.Grants != nil {
 		for _, grant := range old.Grants {
 			words = append(words, "--grant", grant)
+		}
+		for _, grant := range old.WideGrants {
+			if !slices.Contains(*edit.Grants, grant) { // it would return as a new grant
+				words = append(words, "--grant", grant+" NS,SOA,DS")
+			}
 		}
 		if len(old.Grants) == 0 {
 			words = append(words, "--no-grants")

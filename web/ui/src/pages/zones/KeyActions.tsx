@@ -115,7 +115,7 @@ function UpdateFields({ value, set }: { value: Updates; set: (next: Updates) => 
         autosize
         minRows={2}
         maxRows={8}
-        description="Enter one name per line, optionally followed by record types. Leave this empty if the key is only for zone transfers."
+        description="Enter one name per line, optionally followed by record types. Without types, a new line covers all but NS, SOA and DS. Leave this empty if the key is only for zone transfers."
         value={value.grants}
         onChange={(e) => set({ ...value, grants: e.currentTarget.value })}
       />
