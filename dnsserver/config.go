@@ -74,8 +74,8 @@ type RateLimit struct {
 	// SignedBytesPerSecond is the former name of `bytesPerSecond`, with the same effect.
 	SignedBytesPerSecond *int `json:"signedBytesPerSecond,omitempty"`
 	// NodeBytesPerSecond is how many bytes per second all networks together may get from this node in large responses:
-	// 2,000 to 2,000,000,000, or 0 for no limit. The default is 5,000,000 (40 Mbit/s). It rises in proportion if you
-	// raise `bytesPerSecond`, and is 0 if that is.
+	// 2,000 to 2,000,000,000, or 0 for no limit. If you leave it out, it rises in proportion when you raise
+	// `bytesPerSecond`, and is 0 if that is. Default `5000000`.
 	NodeBytesPerSecond *int `json:"nodeBytesPerSecond,omitempty"`
 	// Exempt lists up to 100 networks to which no limit applies, because their addresses cannot be forged from
 	// outside. An empty list exempts none. Default `["127.0.0.0/8", "::1/128"]`.
