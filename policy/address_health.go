@@ -3,6 +3,8 @@ package policy
 import (
 	"net/netip"
 	"slices"
+
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // AddressHealth is the health of one of an endpoint's addresses. Its Checks are those that decide it.
@@ -12,6 +14,8 @@ type AddressHealth struct {
 	// Unverified is true if the address has never passed one of its monitors, and so may be behind a firewall. Under that
 	// monitor it follows the endpoint's first address, or the endpoint.
 	Unverified bool
+	// Withheld is true if an unverified address stays out of the answers. From feature.ProvenAddresses.
+	Withheld bool
 }
 
 // AddressHealth returns the health of each of an endpoint's addresses, or nil if they have no checks of their own. down
@@ -45,7 +49,64 @@ func (s *State) AddressHealth(pool *Pool, e *Endpoint, down map[string]bool) []A
 		list[i].Address = address
 		list[i].Health = s.combineVerdicts(checks, need, down)
 	}
+
+	if s.Feature >= feature.ProvenAddresses {
+		s.withhold(list, pool, e, down)
+	}
 	return list
+}
+
+// withhold marks the addresses of an endpoint that stay out of the answers until they pass. It always leaves an IPv4
+// address if there is one, and an address of either family.
+func (s *State) withhold(list []AddressHealth, pool *Pool, e *Endpoint, down map[string]bool) {
+	var working, left bool // among the IPv4 addresses that are served: one is not down; there is any
+	failing := make([]bool, len(list))
+	for i := range list {
+		a := &list[i]
+		if a.Unverified {
+			a.Withheld, failing[i] = s.unproven(pool, e, list[0].Address, a.Address, down)
+		}
+		if a.Address.Is4() && !a.Withheld {
+			working, left = working || a.Status != Down, true
+		}
+	}
+
+	for i := range list {
+		if a := &list[i]; a.Address.Is4() && !working && !failing[i] {
+			a.Withheld, left = false, true
+		}
+	}
+
+	last := max(0, slices.IndexFunc(list, func(a AddressHealth) bool { return a.Address.Is4() }))
+	allWithheld := !slices.ContainsFunc(list, func(a AddressHealth) bool { return !a.Withheld })
+	if allWithheld || (!left && list[last].Address.Is4()) {
+		list[last].Withheld = false
+	}
+}
+
+// unproven reports whether an address has yet to pass too many of its monitors to be served, and whether it fails one of
+// those. A hostname's addresses come and go, so they get the benefit of the doubt until they fail.
+func (s *State) unproven(pool *Pool, e *Endpoint, first, address netip.Addr, down map[string]bool) (unproven, failing bool) {
+	names, need := pool.MonitorsOf(e).Names()
+	passed := 0
+	for _, name := range names {
+		check := CheckID(pool, e, name)
+		own := AddressCheckID(check, address)
+		v, _ := s.Verdicts.Get(own)
+		fails := v.Status == Down || down[own]
+
+		switch {
+		case !s.probesAddresses(name):
+			need--
+		case s.canFail(check, e, first, address), !fails && (v.Unrouted || e.Flattens()):
+			passed++
+		default:
+			failing = failing || fails
+		}
+	}
+
+	unproven = passed < max(1, need)
+	return unproven, unproven && failing
 }
 
 // canFail reports whether failed probes of an address count against it. They do for the first entry of addresses, and

@@ -21,14 +21,17 @@ type Service struct {
 	TTL        *TTL           `json:"ttl,omitempty"`   // default DefaultTTL
 	Steer      Steering       `json:"steer"`
 	LastResort *LastResort    `json:"lastResort,omitempty"` // of the whole tree; default responsive
-	Families   string         `json:"families,omitempty"`   // "together" (default) or "independent"
+	Families   string         `json:"families,omitempty"`   // FamiliesTogether or FamiliesIndependent; by default IPv6 follows IPv4
 	Sticky     *Sticky        `json:"sticky,omitempty"`     // keeps a client on one endpoint; by default each query draws at random
 	Answers    int            `json:"answers,omitempty"`    // endpoints in one answer; 1 to MaxAnswers, default 1
 	Inside     *Inside        `json:"inside,omitempty"`     // replaces Steer and LastResort for queries from some networks
 }
 
-// FamiliesTogether reports whether the service keeps its IPv4 and IPv6 answers in the same regions.
-func (s *Service) FamiliesTogether() bool { return s.Families != "independent" }
+// The values of [Service.Families].
+const (
+	FamiliesTogether    = "together"    // both families prefer the regions that have both
+	FamiliesIndependent = "independent" // each family is steered by itself
+)
 
 // DefaultTTL is the TTL of a service that sets none, in seconds (A-12).
 const DefaultTTL = 30

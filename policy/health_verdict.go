@@ -150,6 +150,9 @@ type Verdict struct {
 	// check any of its addresses. They are set only where addresses have checks, from feature.Addresses.
 	PassedIPv4 bool `json:"passedIPv4,omitempty"`
 	PassedIPv6 bool `json:"passedIPv6,omitempty"`
+	// Unrouted is true while the check of an address can get no verdict, because the vantages have no route for its family.
+	// From feature.ProvenAddresses.
+	Unrouted bool `json:"unrouted,omitempty"`
 	// DownWhileDrained is true if the check went down while its endpoint was drained, and has not been up since. From
 	// feature.IdleFailures.
 	DownWhileDrained bool `json:"downWhileDrained,omitempty"`

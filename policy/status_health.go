@@ -62,6 +62,7 @@ type AddressStatus struct {
 	Address    netip.Addr `json:"address"`
 	Status     Status     `json:"status"`               // by its own probes
 	Unverified bool       `json:"unverified,omitempty"` // it has never passed, or too few vantages can probe it
+	Withheld   bool       `json:"-"`                    // it is unverified, and so stays out of the answers
 	Since      time.Time  `json:"since,omitzero"`
 	Cause      string     `json:"cause,omitempty"` // why it is down or unverified
 }

@@ -134,7 +134,7 @@ func (v *treeValidator) validateService(at string, s *Service) {
 		p.Add(at+"/ttl", "the minimum TTL (%d s) is above the maximum (%d s)", ttl.Min, ttl.Max)
 	}
 
-	if s.Families != "" && s.Families != "together" && s.Families != "independent" {
+	if s.Families != "" && s.Families != FamiliesTogether && s.Families != FamiliesIndependent {
 		p.Add(at+"/families", "unknown families value %q; use together or independent, to say whether a client's A and AAAA queries go to the same region or are steered separately", s.Families)
 	}
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
+	"github.com/meridian-gtm/meridian/probes/internal/route"
 )
 
 // failure is a probe error with a known cause. Its text never quotes the target's response.
@@ -111,6 +112,16 @@ func sanitizeError(err error, cause monitor.Cause, fallback string) error {
 	return fail(cause, 0, "%s", fallback)
 }
 
+// notSentFailure returns the failure of a probe that was not sent. For one of an endpoint's addresses, its detail says whether
+// this node lacks the whole family.
+func notSentFailure(t *Target, text string) failure {
+	f := failure{cause: monitor.CauseNotSent, text: text}
+	if address := t.Check.Address; address.IsValid() && route.LacksFamily(address) {
+		f.detail = health.NotSentNoRoute
+	}
+	return f
+}
+
 // recognizeError describes this package's errors, and system, network and certificate errors. It returns false for any
 // other.
 func recognizeError(err error, t *Target) (failure, bool) {
@@ -133,9 +144,9 @@ func recognizeError(err error, t *Target) (failure, bool) {
 	}
 	switch d := asDefect(err); {
 	case d != nil:
-		return result(monitor.CauseNotSent, d.text)
+		return notSentFailure(t, d.text), true
 	case errors.As(err, &refused):
-		return result(monitor.CauseNotSent, refused.reason)
+		return notSentFailure(t, refused.reason), true
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded), errors.As(err, &network) && network.Timeout():
 		return result(monitor.CauseTimeout, "timeout after "+t.Check.Monitor.Timeout.String())
 	case errors.As(err, &probeErr):

@@ -202,7 +202,7 @@ func (b *brownout) evaluate() []steer.Pick {
 		return steer.NewPool(b.state, spec, answers, steer.PoolInputs{})
 	}, nil)
 
-	return tree.Evaluate(policy.IPv4, steer.Class{}, true, nil).Picks
+	return tree.Evaluate(policy.IPv4, steer.Class{}, nil).Picks
 }
 
 func (b *brownout) left() bool     { return b.share("a") == 0 }

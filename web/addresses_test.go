@@ -24,7 +24,7 @@ func TestViewsNameADeadAddress(t *testing.T) {
 	judge("192.0.2.11", policy.Up, 0)
 	judge("192.0.2.12", policy.Up, 0)
 	judge("2001:db8::1", policy.Down, time.Hour)
-	r.call("GET", "/status", "").mentions(`"ok": true`, "Address 2001:db8::1 of server a (192.0.2.11) is served unchecked", "never passed a probe")
+	r.call("GET", "/status", "").mentions(`"ok": true`, "Address 2001:db8::1 of server a (192.0.2.11) is unverified", "never passed a probe, and is not served until it does")
 	r.call("GET", "/health/web-us-east/a", "").mentions(`"state": "up"`, `"unverified": true`)
 
 	judge("192.0.2.12", policy.Down, -time.Hour)

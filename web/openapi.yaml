@@ -5886,7 +5886,7 @@ components:
           items: {type: string}
           description: |-
             Several IPv4 and IPv6 addresses, instead of `address`.
-            Each is probed, and a dead one is left out of the answers while another of its IP version works.
+            Each is probed. A further one is served once it has passed, and a dead one is left out of the answers while another of its IP version works.
             `meridian force up` serves them all.
         hostname:
           type: string
@@ -5964,9 +5964,9 @@ components:
         lastResort: {$ref: '#/components/schemas/LastResort', description: What to serve when nothing in the tree is available.}
         families:
           type: string
-          x-default: together
           description: |-
             How IPv4 and IPv6 are steered: `together` or `independent`.
+            By default, A answers ignore IPv6, and AAAA answers give the IPv6 addresses of the same pools, or none.
             With `together`, a client's A and AAAA answers and its endpoints' other records come from the same region where possible, so regions that are available over both IPv4 and IPv6 are preferred.
             A usable hostname counts as its region's IPv6.
             With `independent`, each record type is steered separately.
@@ -9078,7 +9078,7 @@ components:
       properties:
         address: {type: string, description: The IP address.}
         status: {$ref: '#/components/schemas/Status', description: 'Its status. `unknown` if it has no verdict or is unverified.'}
-        unverified: {type: boolean, description: 'It is served unchecked, because it has never passed a probe or too few vantages can probe it.'}
+        unverified: {type: boolean, description: 'It has never passed a probe, or too few vantages can probe it. `cause` says if that keeps it out of the answers.'}
         since: {type: string, format: date-time, description: When the status last changed.}
         cause: {type: string, description: Why it is down or unverified.}
       examples: [{"address": "2001:db8::10", "status": "down", "cause": "connection refused"}]
@@ -9523,6 +9523,7 @@ components:
         reachFellAt: {type: integer, format: int64, description: 'The state clock when `reach` last fell below 2.'}
         passedIPv4: {type: boolean, description: One of the endpoint's IPv4 addresses has passed this check. Only where each address is probed.}
         passedIPv6: {type: boolean, description: The same for IPv6.}
+        unrouted: {type: boolean, description: 'The check is that of one address, and can get no verdict, because the vantages have no route for its family.'}
         rampsInPool: {type: boolean, description: 'The rest of its pool had its clients until it recovered, so its ramp sends none to another pool.'}
         downWhileDrained: {type: boolean, description: 'It went down while the endpoint was drained, so it does not count towards `downWhen` until it has been up again.'}
         lagKnown: {type: boolean, description: 'The server''s lag as a replica has been measured.'}

@@ -46,6 +46,7 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 	judgesReach := s.Feature >= feature.Responsive && rule.Reachable && !island
 	judgesRelapses := s.Feature >= feature.Relapses && rule.Reachable && !island
 	judgesLag := s.Feature >= feature.ReplicaLag && rule.Reachable && !island
+	judgesNew := s.Feature >= feature.ProvenAddresses && rule.Reachable && !island
 	spreads := planSpreads(s, checks, rule.Chases, now)
 	inNeed := neighbourhoodsInNeed(s, checks)
 
@@ -81,6 +82,10 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 			v.Relapse = judgeRelapse(&prev, &v, &checks[at], now)
 		}
 
+		if judgesNew {
+			v.Unrouted = v.Status == policy.Unknown && box.isUnrouted(at, prev.Unrouted)
+		}
+
 		lagChanged := judgesLag && box.judgeLag(&v, at, now)
 
 		if v.Status != policy.Down {
@@ -96,7 +101,7 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 		case changed:
 			edges = append(edges, box.edge(at, prev, v))
 			found[v.Status]++
-		case v.Failures != prev.Failures || v.Reach != prev.Reach || v.Relapse != prev.Relapse || lagChanged:
+		case v.Failures != prev.Failures || v.Reach != prev.Reach || v.Relapse != prev.Relapse || v.Unrouted != prev.Unrouted || lagChanged:
 			edges = append(edges, policy.VerdictChange{Verdict: v, Was: prev.Status})
 			found[v.Status]++
 		}
@@ -119,8 +124,14 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 		fresh()
 	}
 
+	inOrder := len(edges)
 	if len(claims) > 0 {
 		edges = append(edges, resolveExclusive(checks, claims, box, now)...)
+	}
+	if judgesNew {
+		edges = append(edges, box.awaitedChecks(s, edges, now)...)
+	}
+	if len(edges) > inOrder {
 		slices.SortFunc(edges, func(a, b policy.VerdictChange) int { return strings.Compare(a.Check, b.Check) })
 	}
 

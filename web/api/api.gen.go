@@ -630,7 +630,7 @@ type AddressHealth struct {
 	// Status Its status. `unknown` if it has no verdict or is unverified.
 	Status Status `json:"status"`
 
-	// Unverified It is served unchecked, because it has never passed a probe or too few vantages can probe it.
+	// Unverified It has never passed a probe, or too few vantages can probe it. `cause` says if that keeps it out of the answers.
 	Unverified bool `json:"unverified,omitempty,omitzero"`
 }
 
@@ -1663,7 +1663,7 @@ type ConditionState struct {
 
 // Config The whole configuration, which all nodes share. Every key is optional.
 //
-// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
+// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
 type Config struct {
 	// DrillPlans Drills to run on demand or on a schedule.
 	DrillPlans []DrillPlan `json:"drillPlans,omitempty,omitzero"`
@@ -1721,7 +1721,7 @@ type Config struct {
 type ConfigPut struct {
 	// Document The whole configuration, which all nodes share. Every key is optional.
 	//
-	// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
+	// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
 	Document Config `json:"document"`
 
 	// Force Allow deleting more than 10 objects or 20% of a kind, whichever is larger.
@@ -3823,7 +3823,7 @@ type Endpoint struct {
 	Address string `json:"address,omitempty,omitzero"`
 
 	// Addresses Several IPv4 and IPv6 addresses, instead of `address`.
-	// Each is probed, and a dead one is left out of the answers while another of its IP version works.
+	// Each is probed. A further one is served once it has passed, and a dead one is left out of the answers while another of its IP version works.
 	// `meridian force up` serves them all.
 	Addresses []string `json:"addresses,omitempty,omitzero"`
 
@@ -5241,10 +5241,10 @@ type KeyImport struct {
 }
 
 // LastResort What to serve when nothing in the whole tree is available.
-// `all`, the default, serves the usual choice, as if every undrained endpoint were healthy.
+// `responsive`, the default, prefers endpoints that time out after connecting or give an unexpected response such as 404, then those that fail with an error such as 503, a reset or a bad certificate, and last those that cannot be reached or are forced down.
+// `all` serves the usual choice, as if every undrained endpoint were healthy. It is the default below feature level 21.
 // `lastGood` serves the endpoint that failed last, and any that failed in the minute before.
 // `nodata` serves nothing, and a branch such as `{pool: sorry}` serves its available endpoints, or all of them if none is available.
-// `responsive` prefers endpoints that time out after connecting or give an unexpected response such as 404, then those that fail with an error such as 503, a reset or a bad certificate, and last those that cannot be reached or are forced down.
 type LastResort = any
 
 // Latency The round-trip times for a group of clients.
@@ -5683,19 +5683,20 @@ type MongoDBCheckTls string
 // Monitor A health check for endpoints.
 // Set exactly one kind of check, such as `http` or `tcp`.
 // The nodes and agents that probe an endpoint are its vantages, and their vote decides its verdict: up, down or unknown.
-// From feature level 17, `confirm: off` and `maxFailureRate: off` end the advice to set those keys. `false` is read as `off`.
+// For `confirm` and `maxFailureRate`, `false` is read as `off`.
 // Every probe opens a new connection, and its error message never quotes the server's response or a credential.
 //
-// Examples: {"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}
+// Examples: {"https":{"host":"{service}","path":"/healthz","port":443},"name":"web"}
 type Monitor struct {
 	// Cassandra Runs a query on Cassandra or ScyllaDB.
 	//
 	// Examples: {"password":{"secret":"ring"},"query":"SELECT id FROM shop.alive WHERE id = 1","user":"probe"}
 	Cassandra CassandraCheck `json:"cassandra,omitempty,omitzero"`
 
-	// Confirm The time between the extra probes that confirm a failure: 10ms up to the interval, or `off`, which is the default. 1s is recommended.
+	// Confirm The time between the extra probes that confirm a failure: 10ms up to the interval, or `off`.
+	// The default is 1s, or the interval if that is shorter. It is `off` with `holdDown`, `resume: manual`, `exclusive` or a `fall` above 3, and below feature level 21.
 	// After a failed probe, every vantage probes the endpoint this often, until a probe passes or `fall` have failed.
-	// The vantages also probe the region's other endpoints whose monitors set `confirm`.
+	// The vantages also probe the region's other endpoints, unless their monitors have it off.
 	//
 	// Examples: 30s
 	Confirm Duration `json:"confirm,omitempty,omitzero"`
@@ -5753,7 +5754,8 @@ type Monitor struct {
 	// Invert Treat a failed probe as a success, and a successful one as a failure.
 	Invert bool `json:"invert,omitempty,omitzero"`
 
-	// MaxFailureRate The share of its probes that an endpoint or pool may fail before its clients leave: 1% to 90%, or `off`, which is the default. 20% is recommended.
+	// MaxFailureRate The share of its probes that an endpoint or pool may fail before its clients leave: 1% to 90%, or `off`.
+	// The default is 20%. It is `off` with `invert`, and below feature level 21.
 	// They leave only for a monitored destination that fails less than half as often, and never for a last resort.
 	// They leave a pool only when most of it is unreliable.
 	// `minAvailable`, `fence` and `meridian force up` still apply, and database writers never move.
@@ -5848,7 +5850,7 @@ type MonitorResume string
 
 // MonitorList All monitors.
 //
-// Examples: {"items":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}]}
+// Examples: {"items":[{"https":{"host":"{service}","path":"/healthz","port":443},"name":"web"}]}
 type MonitorList struct {
 	// Items Sorted by name.
 	Items []Monitor `json:"items"`
@@ -6196,10 +6198,10 @@ type ObjectPut struct {
 	// Monitor A health check for endpoints.
 	// Set exactly one kind of check, such as `http` or `tcp`.
 	// The nodes and agents that probe an endpoint are its vantages, and their vote decides its verdict: up, down or unknown.
-	// From feature level 17, `confirm: off` and `maxFailureRate: off` end the advice to set those keys. `false` is read as `off`.
+	// For `confirm` and `maxFailureRate`, `false` is read as `off`.
 	// Every probe opens a new connection, and its error message never quotes the server's response or a credential.
 	//
-	// Examples: {"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}
+	// Examples: {"https":{"host":"{service}","path":"/healthz","port":443},"name":"web"}
 	Monitor *Monitor `json:"monitor,omitempty,omitzero"`
 
 	// Notification A destination for notifications. Set exactly one of `webhook`, `slack`, `pagerduty`, `alertmanager`, `email`, `teams` and `discord`.
@@ -9080,6 +9082,7 @@ type Service struct {
 	Answers int `json:"answers,omitempty,omitzero"`
 
 	// Families How IPv4 and IPv6 are steered: `together` or `independent`.
+	// By default, A answers ignore IPv6, and AAAA answers give the IPv6 addresses of the same pools, or none.
 	// With `together`, a client's A and AAAA answers and its endpoints' other records come from the same region where possible, so regions that are available over both IPv4 and IPv6 are preferred.
 	// A usable hostname counts as its region's IPv6.
 	// With `independent`, each record type is steered separately.
@@ -9116,7 +9119,7 @@ type Service struct {
 	// Adding or removing an endpoint moves no clients between the others.
 	Sticky any `json:"sticky,omitempty,omitzero"`
 
-	// Ttl The TTL of answers: 0 to 86400 seconds, 60 by default.
+	// Ttl The TTL of answers: 0 to 86400 seconds. The default is 30, or 60 below feature level 21.
 	// With a range such as `{max: 300, min: 10}`, the TTL is the shortest time in which an endpoint could be marked down or up, kept within that range.
 	//
 	// Examples: 30
@@ -9205,7 +9208,7 @@ type ServiceSuggestion struct {
 
 	// Document The new objects.
 	//
-	// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
+	// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
 	Document Config `json:"document"`
 
 	// Name The service's name in its stored form.
@@ -10954,6 +10957,9 @@ type Verdict struct {
 	// Status The status of a check or endpoint. unknown means that it cannot be determined or has not been probed yet.
 	Status Status `json:"status"`
 
+	// Unrouted The check is that of one address, and can get no verdict, because the vantages have no route for its family.
+	Unrouted bool `json:"unrouted,omitempty,omitzero"`
+
 	// Waits Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, an exclusive monitor has another endpoint up, or its flap penalty has not ended.
 	Waits VerdictWaits `json:"waits,omitempty,omitzero"`
 }
@@ -11055,6 +11061,9 @@ type VerdictEdge struct {
 
 	// Status The status of a check or endpoint. unknown means that it cannot be determined or has not been probed yet.
 	Status Status `json:"status"`
+
+	// Unrouted The check is that of one address, and can get no verdict, because the vantages have no route for its family.
+	Unrouted bool `json:"unrouted,omitempty,omitzero"`
 
 	// Waits Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, an exclusive monitor has another endpoint up, or its flap penalty has not ended.
 	Waits VerdictEdgeWaits `json:"waits,omitempty,omitzero"`

@@ -214,7 +214,6 @@ func serverAddCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 
 ADDRESS is an IP address or a hostname. Join the addresses of one server with "+". If the
 service has one of them already, that server gains the others, which is how to add IPv6.
-The service then gets families: independent if that is needed to keep IPv4 clients in place.
 
 A region is your name for a location; meridian server list shows those in use. One that is
 new to the service gets a pool with the service's monitor. It takes the clients nearest to

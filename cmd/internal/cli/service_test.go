@@ -44,13 +44,12 @@ func TestCreateCommands(t *testing.T) {
 	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1",
 		cmdutil.ExitOK, "only one server has an IPv4 address")
 	run(create+"v6.gtm.example.org --dry-run --server fra=192.0.2.11,2001:db8::1",
-		cmdutil.ExitOK, "families: independent\n",
-		"write 192.0.2.11+2001:db8::1, so that one drain")
+		cmdutil.ExitOK, "write 192.0.2.11+2001:db8::1, so that one drain")
 	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1+192.0.2.11", cmdutil.ExitOK,
 		"addresses: [192.0.2.11, ", "lastResort: responsive")
 	run(create+"v6.gtm.example.org --server fra=192.0.2.11+lb.example.net", cmdutil.ExitError, `"lb.example.net" is not an IP address`)
 	run(create+"v6.gtm.example.org --server fra=2001:db8::1+192.0.2.10", cmdutil.ExitError, "192.0.2.10 is listed twice")
-	run(create+"gtm.example.org --dry-run --server fra=ns1.gtm.example.org", cmdutil.ExitOK, "resolve: flatten", "families: independent\n")
+	run(create+"gtm.example.org --dry-run --server fra=ns1.gtm.example.org", cmdutil.ExitOK, "resolve: flatten")
 	run(create+"WEB.gtm.example.org.", cmdutil.ExitError, "taken by service web.gtm.example.org")
 
 	run("zone add gtm.example.org a.old.gtm.example.org 60 A 192.0.2.7", cmdutil.ExitOK, "revision")

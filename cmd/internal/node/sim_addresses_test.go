@@ -237,21 +237,29 @@ func (s *addressSchedule) watch(d time.Duration) {
 
 // checkAnswer checks the addresses in one answer.
 func (s *addressSchedule) checkAnswer(v *simVantage, family int, got []netip.Addr) {
+	t := s.truth.Load()
 	if len(got) == 0 {
-		s.fault("empty answer", "%s has no address of family %d", v.name, family)
+		hidesIPv6 := func(e *simEndpoint) bool {
+			return !slices.ContainsFunc(t.listed.of(e, 1), func(a netip.Addr) bool { return !t.hidden.has(a) })
+		}
+		if family == 0 || !slices.ContainsFunc(s.endpoints, hidesIPv6) {
+			s.fault("empty answer", "%s has no address of family %d", v.name, family)
+		}
 		return
 	}
 
-	t, e := s.truth.Load(), s.endpoints[got[0].As16()[15]-1]
+	e := s.endpoints[got[0].As16()[15]-1]
 	if family == 0 && e.index != 0 && !s.mayLeave {
 		s.fault("needless move", "%s answers %v, although the first region has always had IPv4", v.name, got)
 	}
 
 	if !e.external {
-		first := t.listed.of(e, 0)[0]
 		for _, a := range t.listed.of(e, family) {
-			if !slices.Contains(got, a) && !s.everDead.has(a) && !(t.hidden.has(a) && s.everDead.has(first)) {
+			if !slices.Contains(got, a) && !s.everDead.has(a) && !t.hidden.has(a) {
 				s.fault("working address left out", "%s answers %v without %v", v.name, got, a)
+			}
+			if slices.Contains(got, a) && t.hidden.has(a) {
+				s.fault("unproven address", "%s answers %v, although %v has never passed", v.name, got, a)
 			}
 		}
 	}

@@ -46,14 +46,17 @@ func TestAddressRules(t *testing.T) {
 			{want: "a4 a6 b6"}, {failing: "a6", want: "a4 b6"}, {failing: "a6 b6", want: "a4 s6"},
 			{failing: "a6 b6 s6", want: "a4 a6 b6"}, {failing: "a4", want: "s4 s6"},
 		}},
-		"a hidden address follows the first until it passes": {endpoint: "addresses: [a4, b4, c4, 'a6']", steps: []step{
-			{failing: "c4", want: "a4 b4 c4 a6"}, {failing: "a4 c4", want: "b4 a6"}, {want: "a4 b4 c4 a6"}, {failing: "c4", want: "a4 b4 a6"},
+		"a hidden address stays out until it passes": {endpoint: "addresses: [a4, b4, c4, 'a6']", steps: []step{
+			{failing: "c4", want: "a4 b4 a6"}, {failing: "a4 c4", want: "b4 a6"}, {want: "a4 b4 c4 a6"}, {failing: "c4", want: "a4 b4 a6"},
+		}},
+		"hidden IPv6 leaves AAAA empty": {endpoint: `addresses: [a4, "a6"]`, steps: []step{
+			{failing: "a6", want: "a4"}, {failing: "a4 a6", want: "s4 s6"}, {want: "a4 a6"},
 		}},
 		"hidden IPv4 follows IPv6": {endpoint: `addresses: ["a6", a4]`, steps: []step{
 			{failing: "a4", want: "a4 a6"}, {failing: "a4 a6", want: "s4 s6"},
 		}},
 		"a hostname's address needs no pass, but its family does": {endpoint: flattened, steps: []step{
-			{resolves: "a4 b4 a6", failing: "b4 a6", want: "a4 a6"}, {want: "a4 b4 a6"}, {resolves: "c4 b6", failing: "b6", want: "c4 s6"},
+			{resolves: "a4 b4 a6", failing: "b4 a6", want: "a4"}, {want: "a4 b4 a6"}, {resolves: "c4 b6", failing: "b6", want: "c4 s6"},
 		}},
 		"new addresses end no hold": {endpoint: flattened, monitor: ", resume: manual", steps: []step{
 			{resolves: "a4 a6", want: "a4 a6"}, {failing: "a4", want: "s4 s6"}, {resolves: "b4 b6", want: "s4 s6"},

@@ -50,7 +50,7 @@ func newLeadership(start int64, each bool) leadership {
 // allChecks returns all checks of the current configuration.
 func (s *scenario) allChecks() []policy.Check {
 	if s.cachedChecks == nil || s.revision != s.state.ConfigRevision {
-		s.cachedChecks, s.revision = s.state.Checks(), s.state.ConfigRevision
+		s.cachedChecks, s.revision = s.state.AllChecks(), s.state.ConfigRevision
 	}
 	return s.cachedChecks
 }

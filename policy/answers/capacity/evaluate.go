@@ -30,8 +30,7 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 		}
 
 		if kind >= 0 {
-			k, together := policy.AnswerKind(kind), spec.Spec.FamiliesTogether()
-			for part, result := range partsOf(w.state, tree, orders, k, together, sheds) {
+			for part, result := range partsOf(w.state, tree, orders, policy.AnswerKind(kind), sheds) {
 				lastResort := result.Tier == steer.LastResort || result.Tier == steer.DrainedDown
 				for _, p := range spread(result.Picks, spec.Spec.Answers) {
 					member := &p.Pool.Members[p.Member]
@@ -53,10 +52,10 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 }
 
 // partsOf yields the size and the result of each part into which gradual moves and shedding divide a class.
-func partsOf(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.AnswerKind, together, sheds bool) iter.Seq2[float64, steer.Result] {
+func partsOf(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.AnswerKind, sheds bool) iter.Seq2[float64, steer.Result] {
 	return func(yield func(float64, steer.Result) bool) {
 		var few [2]steer.Band
-		for _, band := range tree.AppendBands(few[:0], k, steer.Class{Orders: orders}, together) {
+		for _, band := range tree.AppendBands(few[:0], k, steer.Class{Orders: orders}) {
 			if !sheds {
 				if !yield(band.Part(), band.Result) {
 					return
@@ -64,8 +63,8 @@ func partsOf(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.Answe
 				continue
 			}
 
-			for _, part := range shedParts(s, band.Tree, orders, k, together) {
-				if !yield(float64(band.Part()*part.Part), band.Tree.Evaluate(k, part.Class, together, nil)) {
+			for _, part := range shedParts(s, band.Tree, orders, k) {
+				if !yield(float64(band.Part()*part.Part), band.Tree.Evaluate(k, part.Class, nil)) {
 					return
 				}
 			}
@@ -75,11 +74,11 @@ func partsOf(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.Answe
 
 // shedParts divides a class into the parts that s sheds now, and the rest. Reported loads include shed clients, so the
 // model must place them where they are.
-func shedParts(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.AnswerKind, together bool) []steer.Overflow {
+func shedParts(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.AnswerKind) []steer.Overflow {
 	rest := steer.Overflow{Part: 1, Orders: orders}
 	var class [1]steer.WeightedClass
 	class[0].Orders = orders
-	tree.AddOverflows(s, class[:], k, together)
+	tree.AddOverflows(s, class[:], k)
 	for _, o := range class[0].Overflows {
 		rest.Part -= o.Part
 	}

@@ -92,14 +92,14 @@ func (m *Model) keepingClients(w *World, transfers []transfer) []string {
 		}
 
 		seen[t.unit] = true
-		tree, spec := m.treeIn(w, t.unit), w.state.Services.Ref(t.unit.id)
+		tree := m.treeIn(w, t.unit)
 		if tree == nil || !slices.Contains(tree.Serves[:], true) {
 			continue
 		}
 
 		kind := policy.AnswerKind(slices.Index(tree.Serves[:], true))
 		for _, class := range t.unit.classes {
-			for _, p := range tree.Evaluate(kind, steer.Class{Orders: class.After}, spec.Spec.FamiliesTogether(), nil).Picks {
+			for _, p := range tree.Evaluate(kind, steer.Class{Orders: class.After}, nil).Picks {
 				member := &p.Pool.Members[p.Member]
 				if _, ok := w.unnoticed[member.ID]; ok && member.Status != policy.Down {
 					found[member.ID] = true

@@ -74,7 +74,7 @@ func (e *evaluator) rrsets(svc *policy.Service, followHealth, ignoreFences bool)
 		}
 
 		set := dnszone.RRset{Type: kind.Type()}
-		for _, pick := range tree.Evaluate(kind, class, svc.FamiliesTogether(), nil).Picks {
+		for _, pick := range tree.Evaluate(kind, class, nil).Picks {
 			if records := pick.Records(kind); records != nil {
 				set.Data, set.TTL = append(set.Data, records.Data...), max(set.TTL, min(ttl, records.TTL))
 			} else if alias == "" {

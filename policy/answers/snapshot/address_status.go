@@ -31,6 +31,9 @@ func (s *Snapshot) AddressStatuses(pool *policy.Pool, e *policy.Endpoint) (list 
 		switch {
 		case h.Status == policy.Down && ownFailure:
 			status.Status = policy.Down
+		case h.Withheld:
+			status.Unverified, status.Withheld = true, true
+			status.Cause = "it has never passed a probe, and is not served until it does: " + cmp.Or(status.Cause, "too few nodes and agents have sent one")
 		case frozen:
 			status.Unverified, status.Cause = true, "too few nodes and agents can probe it"
 		case h.Unverified:

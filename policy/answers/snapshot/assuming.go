@@ -13,7 +13,7 @@ func (s *Snapshot) Assuming(svc *Service, assume whatif.Assumption) iter.Seq[wha
 	return func(yield func(whatif.Answer) bool) {
 		for side := range svc.sides {
 			pools, _ := side.poolsAssuming(assume)
-			steered := whatif.Side{Tree: s.rebuildTree(side, pools), Inside: side.isInside, Together: side.familiesTogether()}
+			steered := whatif.Side{Tree: s.rebuildTree(side, pools), Inside: side.isInside}
 			steered.Tree.ApplySafetyRules(s.State, side.Spec())
 
 			for class, orders := range side.classifier.orders {

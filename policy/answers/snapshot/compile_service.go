@@ -198,7 +198,7 @@ func (s *Snapshot) evaluate(svc *Service, earlier ...AnswerSet) {
 				continue
 			}
 
-			w.bands = svc.tree.AppendBands(w.bands[:0], k, w.classes[i].Class, svc.familiesTogether())
+			w.bands = svc.tree.AppendBands(w.bands[:0], k, w.classes[i].Class)
 			if s.State.Controls.Len() > 0 && s.State.Feature >= feature.GradualMoves {
 				svc.shares = steer.AddShareEffects(svc.shares, w.bands)
 			}
@@ -246,9 +246,9 @@ func (s *Snapshot) appendWeightedClasses(list []steer.WeightedClass, svc *Servic
 	switch {
 	case !tree.HasCapacity() || tree.HasMoves():
 	case s.State.Feature >= feature.Shedding:
-		tree.AddOverflows(s.State, list, firstKind(tree), svc.familiesTogether())
+		tree.AddOverflows(s.State, list, firstKind(tree))
 	default:
-		tree.Shed(list, firstKind(tree), svc.familiesTogether(), s.demand(svc.ID))
+		tree.Shed(list, firstKind(tree), s.demand(svc.ID))
 	}
 	return list
 }
@@ -283,9 +283,6 @@ func (s *Snapshot) serviceLoad(service string) feed.Load {
 	l.At, l.MaxAge = 0, 0 // the age matters only for expiry
 	return l
 }
-
-// familiesTogether reports whether the service keeps IPv4 and IPv6 answers in the same regions.
-func (svc *Service) familiesTogether() bool { return svc.spec.Spec.FamiliesTogether() }
 
 // Regions returns the sorted regions of the service's current answers, over all classes and kinds.
 func (svc *Service) Regions() []string {

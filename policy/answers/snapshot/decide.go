@@ -83,7 +83,9 @@ func (svc *Service) Decide(q *Query) Decision {
 		if o.split {
 			return svc.decideSplit(q, &src, o, scope)
 		}
-		set = o.stickySet(client)
+		if set = o.stickySet(client); set < 0 {
+			return Decision{Set: -1, TTL: o.ttl, Scope: scope}
+		}
 	} else {
 		i := 0
 		for i < len(o.thresholds)-1 && q.Rand >= o.thresholds[i] {

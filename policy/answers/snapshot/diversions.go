@@ -71,7 +71,7 @@ func (svc *Service) compareWith(tree *steer.Tree, found map[Site]*Diversion) {
 			}
 
 			now := &list[class]
-			bands = tree.AppendBands(bands[:0], k, steer.Class{Orders: svc.classifier.orders[class]}, svc.familiesTogether())
+			bands = tree.AppendBands(bands[:0], k, steer.Class{Orders: svc.classifier.orders[class]})
 			would := b.classOutcome(bands, k, nil)
 			clear(gains)
 			now.addShares(gains, svc.Sets, sites, 1)

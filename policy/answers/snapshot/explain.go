@@ -295,7 +295,7 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 		x.addScopeReason(svc)
 	}
 
-	if svc.sticky != nil && len(r.Picks) > 0 && len(o.sets) > 1 && !r.Split {
+	if svc.sticky != nil && len(r.Picks) > 0 && (len(o.sets) > 1 || r.Partial) && !r.Split {
 		x.explainSticky(svc, tmp, &b, r, k, q)
 	}
 	s.explainFlattened(x, tree)
@@ -316,8 +316,14 @@ func (x *Explanation) explainSticky(svc, tmp *Service, b *outcomeBuilder, r stee
 
 	o := outcome{choices: b.choices(r.Shares, k), topLevel: len(r.Shares)}
 	hash, length := stickyHash(svc.sticky, src.addr, src.bits)
-	set := &tmp.Sets[o.stickySet(hash)]
-	x.Sticky = strings.Join(set.Endpoints, ", ")
+	set := o.stickySet(hash)
+	if set < 0 {
+		x.Result = "nodata"
+		x.Reasons = append(x.Reasons, fmt.Sprintf("sticky: the client's /%d stays in a pool without IPv6, so it gets NODATA", length))
+		return
+	}
+
+	x.Sticky = strings.Join(tmp.Sets[set].Endpoints, ", ")
 	x.Reasons = append(x.Reasons, fmt.Sprintf("sticky: the client's /%d stays on %s while it is available", length, x.Sticky))
 }
 

@@ -21,7 +21,7 @@ type explainedClass struct {
 // shedding do.
 func (s *Snapshot) explainBands(x *Explanation, b *outcomeBuilder, svc *Service, tree *steer.Tree, k policy.AnswerKind, cl *client, q ExplainQuery) (c explainedClass) {
 	orders, _ := svc.classifier.orderOf(cl)
-	bands := tree.AppendBands(nil, k, steer.Class{Orders: orders}, svc.familiesTogether())
+	bands := tree.AppendBands(nil, k, steer.Class{Orders: orders})
 	x.Reasons = append(x.Reasons, tree.MoveReasons(bands)...)
 
 	own := &bands[0]
@@ -41,7 +41,7 @@ func (s *Snapshot) explainBands(x *Explanation, b *outcomeBuilder, svc *Service,
 		}
 
 		class, overflows := s.explainShedding(notes, svc, band.Tree, cl, q)
-		r := band.Tree.Evaluate(k, class, svc.familiesTogether(), &notes.Branches)
+		r := band.Tree.Evaluate(k, class, &notes.Branches)
 		o := b.withOverflows(b.outcome(r, k), overflows, band.Tree, k)
 		if band == own {
 			c.band, c.result = o, r

@@ -64,7 +64,7 @@ func (r *Reasons) For(s *Snapshot, svc *Service, typ uint16, q Query) string {
 // reason evaluates a service's tree for one part of a class with a trace, and summarizes it in one line.
 func (s *Snapshot) reason(svc *Service, key reasonKey) string {
 	whole := s.fullTree(svc)
-	bands := whole.AppendBands(nil, key.kind, steer.Class{Orders: svc.classifier.orders[key.class]}, svc.familiesTogether())
+	bands := whole.AppendBands(nil, key.kind, steer.Class{Orders: svc.classifier.orders[key.class]})
 	tree := bandOf(bands, key.draw).Tree
 	c := s.appendWeightedClasses(nil, svc, tree)[key.class]
 	if key.part > 0 {
@@ -72,7 +72,7 @@ func (s *Snapshot) reason(svc *Service, key reasonKey) string {
 	}
 
 	x := Explanation{Reasons: whole.MoveReasons(bands)}
-	result := tree.Evaluate(key.kind, c.Class, svc.familiesTogether(), &x.Branches)
+	result := tree.Evaluate(key.kind, c.Class, &x.Branches)
 	x.addPoolReasons(tree, key.kind)
 	x.addBranchReasons()
 	x.Reasons = message.Shorten(x.Reasons, maxReasonSteps)

@@ -86,7 +86,7 @@ func (b *outcomeBuilder) outcome(r steer.Result, k policy.AnswerKind) outcome {
 		total += v.probability
 	}
 
-	if r.Split {
+	if r.Split || r.Partial {
 		total = 1 // the rest gets no data
 	}
 
@@ -101,10 +101,10 @@ func (b *outcomeBuilder) outcome(r steer.Result, k policy.AnswerKind) outcome {
 		o.probs = append(o.probs, v.probability/total)
 	}
 
-	if len(o.sets) == 1 && !r.Split {
+	if len(o.sets) == 1 && !r.Split && !r.Partial {
 		o.only, o.onlyTTL = o.sets[0]+1, min(ttl, b.svc.Sets[o.sets[0]].TTL)
 	}
-	if (b.svc.sticky != nil && len(picks) > 1) || r.Split {
+	if (b.svc.sticky != nil && len(picks) > 1) || r.Split || r.Partial {
 		o.choices, o.topLevel = b.choices(r.Shares, k), len(r.Shares)
 	}
 	return o

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/capacity"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
@@ -148,6 +149,7 @@ func (s *Snapshot) settled(known *policy.State) (*Snapshot, error) {
 		next.Verdicts.Set(id, v)
 	})
 
+	passNewAddresses(next)
 	if len(signals) > 0 {
 		slices.SortFunc(signals, func(a, b policy.Check) int { return strings.Compare(a.ID, b.ID) })
 		for _, edge := range health.Step(s.State, signals, nil, health.Rule{}, next.Clock) {
@@ -164,6 +166,21 @@ func (s *Snapshot) settled(known *policy.State) (*Snapshot, error) {
 		return nil, fmt.Errorf("previewing the answers after the first probes: %w", err)
 	}
 	return settled, nil
+}
+
+// passNewAddresses records in s that the addresses which await their first verdict have passed.
+func passNewAddresses(s *policy.State) {
+	if s.Feature < feature.ProvenAddresses {
+		return
+	}
+
+	for _, o := range s.Pools.Refs {
+		for _, id := range s.AddressCheckIDs(&o.Spec) {
+			if _, address := policy.SplitCheckID(id); !s.Verdicts.Has(id) {
+				s.Verdicts.Set(id, policy.Verdict{Check: id, Ramp: 100, PassedIPv4: address.Is4(), PassedIPv6: address.Is6()})
+			}
+		}
+	}
 }
 
 // hasRival reports whether another endpoint of a check's pool has the one place that an exclusive monitor allows.

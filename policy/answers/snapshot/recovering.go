@@ -60,7 +60,7 @@ func (s *Snapshot) fullyServed(pool string) map[string]bool {
 			}
 
 			for _, orders := range side.classifier.orders {
-				members, ok := tree.FullyServed(pool, orders, firstKind(tree), svc.familiesTogether())
+				members, ok := tree.FullyServed(pool, orders, firstKind(tree))
 				if !ok {
 					return nil
 				}

@@ -27,13 +27,14 @@ func divisionChoices(overflows []steer.Overflow) []choice {
 // withOverflows returns the outcome of a whole class, given that of the networks that stay. Its sets and probabilities
 // cover the overflows too.
 func (b *outcomeBuilder) withOverflows(stay outcome, overflows []steer.Overflow, tree *steer.Tree, k policy.AnswerKind) outcome {
-	if len(overflows) == 0 || len(stay.sets) == 0 {
+	mayGainIPv6 := k == policy.IPv6 && tree.FollowsIPv4()
+	if len(overflows) == 0 || (len(stay.sets) == 0 && !mayGainIPv6) {
 		return stay
 	}
 
 	d := &division{by: byShedding, choices: divisionChoices(overflows), outcomes: []outcome{stay}}
 	for _, o := range overflows {
-		d.outcomes = append(d.outcomes, b.outcome(tree.Evaluate(k, o.Class, b.svc.familiesTogether(), nil), k))
+		d.outcomes = append(d.outcomes, b.outcome(tree.Evaluate(k, o.Class, nil), k))
 	}
 
 	return d.whole()
@@ -145,7 +146,7 @@ func (s *Snapshot) Spill(pools []string) (spill Spill) {
 			}
 
 			for _, orders := range side.classifier.orders {
-				others, served := tree.Alternatives(orders, firstKind(tree), svc.familiesTogether(), pools)
+				others, served := tree.Alternatives(orders, firstKind(tree), pools)
 				for _, name := range others {
 					found[name] = true
 				}

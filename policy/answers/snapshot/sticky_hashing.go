@@ -9,7 +9,7 @@ import (
 )
 
 // stickySet returns a client's answer set by weighted rendezvous hashing, level by level. Changing the weight of one
-// choice moves clients only to or from that choice. It does not allocate.
+// choice moves clients only to or from that choice. It returns -1 if the client gets no data, and does not allocate.
 func (o *outcome) stickySet(client uint64) int32 { return o.descend(o.choices[:o.topLevel], client) }
 
 // descend is like stickySet, but starts at the given level.

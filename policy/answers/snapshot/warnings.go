@@ -257,7 +257,7 @@ func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 		}
 	}
 
-	together := svc.spec.Spec.FamiliesTogether() && serves[policy.IPv4] && serves[policy.IPv6]
+	together := tree.Together() && serves[policy.IPv4] && serves[policy.IPv6]
 	var list []string
 	if _, nowhere := has[""]; nowhere && together && len(has) > 1 {
 		list = append(list, fmt.Sprintf("service %s: servers without a region get no clients while a region with both IPv4 and IPv6 is available (families: together); give them a region, or set families: independent", svc.ID))

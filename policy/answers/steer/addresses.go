@@ -21,19 +21,23 @@ const (
 
 // addressFaults holds what the verdicts on a member's addresses change in its answers.
 type addressFaults struct {
-	leftOut string      // addresses, separated by spaces, that have a better one of their family
+	leftOut string      // addresses, separated by spaces, that are withheld or have a better one of their family
+	noIPv6  bool        // all its IPv6 addresses are left out, because none has ever passed
 	ipv6    addressRank // of its best IPv6 address, if that is worse than its best IPv4 address
 }
 
 // judgeAddresses returns the faults of an endpoint's addresses. need is the number of checks that must pass.
 func judgeAddresses(s *policy.State, list []policy.AddressHealth, need int, inputs PoolInputs) (faults addressFaults) {
-	if !slices.ContainsFunc(list, func(a policy.AddressHealth) bool { return a.Status == policy.Down }) {
+	if !slices.ContainsFunc(list, func(a policy.AddressHealth) bool { return a.Status == policy.Down || a.Withheld }) {
 		return faults
 	}
 
 	ranks := make([]addressRank, len(list))
 	best := map[policy.AnswerKind]addressRank{}
 	for i := range list {
+		if list[i].Withheld {
+			continue
+		}
 		if list[i].Status == policy.Down {
 			dead := addressDead + addressRank(policy.Responsive-reachOf(s, &list[i].Health))
 			ranks[i] = cmp.Or(addressRank(fallbackRank(s, &list[i].Health, need, inputs)), dead)
@@ -47,9 +51,11 @@ func judgeAddresses(s *policy.State, list []policy.AddressHealth, need int, inpu
 
 	var leftOut []string
 	for i, a := range list {
-		if ranks[i] > best[familyOf(a.Address)] {
+		rank, served := best[familyOf(a.Address)]
+		if a.Withheld || ranks[i] > rank {
 			leftOut = append(leftOut, a.Address.String())
 		}
+		faults.noIPv6 = faults.noIPv6 || (a.Address.Is6() && !served)
 	}
 	faults.leftOut = strings.Join(leftOut, " ")
 
@@ -58,6 +64,9 @@ func judgeAddresses(s *policy.State, list []policy.AddressHealth, need int, inpu
 	}
 	return faults
 }
+
+// servesIPv6 reports whether the member has an IPv6 address that may be in the answers.
+func (m *Member) servesIPv6() bool { return m.Has[policy.IPv6] && !m.addresses.noIPv6 }
 
 // HasDeadIPv6 reports whether the member has IPv6 addresses, and works only over IPv4.
 func (m *Member) HasDeadIPv6() bool { return m.addresses.ipv6 >= addressDead }
@@ -69,7 +78,7 @@ func familyOf(address netip.Addr) policy.AnswerKind {
 	return policy.IPv6
 }
 
-// leavesOut reports whether an address has a better one of its family.
+// leavesOut reports whether an address is withheld, or has a better one of its family.
 func (f addressFaults) leavesOut(address netip.Addr) bool {
 	return strings.Contains(" "+f.leftOut+" ", " "+address.String()+" ")
 }
@@ -97,12 +106,12 @@ func (p Pick) Records(k policy.AnswerKind) *dnszone.RRset {
 
 // evaluateIPv6 is like evaluate for AAAA queries, but passes over the members whose IPv6 alone has failed, if another
 // endpoint can take their clients. The clients still have IPv4, so this never starts a last resort or lifts a drain.
-func (t *Tree) evaluateIPv6(f answerForm, class Class, together bool, trace *[]Step) Result {
+func (t *Tree) evaluateIPv6(f answerForm, class Class, trace *[]Step) Result {
 	if !t.failedIPv6 {
-		return t.evaluate(policy.IPv6, f, class, together, trace)
+		return t.evaluate(policy.IPv6, f, class, t.Together(), trace)
 	}
 
-	usual := t.evaluate(policy.IPv6, f, class, together, nil)
+	usual := t.evaluate(policy.IPv6, f, class, t.Together(), nil)
 	for rank := addressWorks + 1; rank <= addressDead; rank++ {
 		strict := class
 		strict.skipIPv6From = rank
@@ -110,13 +119,13 @@ func (t *Tree) evaluateIPv6(f answerForm, class Class, together bool, trace *[]S
 			break
 		}
 
-		if r := t.evaluate(policy.IPv6, f, strict, together, nil); r.canReplace(&usual) {
+		if r := t.evaluate(policy.IPv6, f, strict, t.Together(), nil); r.canReplace(&usual) {
 			class = strict
 			break
 		}
 	}
 
-	r := t.evaluate(policy.IPv6, f, class, together, trace)
+	r := t.evaluate(policy.IPv6, f, class, t.Together(), trace)
 	r.Need = sooner(r.Need, usual.Need)
 	return r
 }

@@ -19,7 +19,10 @@ const (
 
 // considers reports whether the evaluation considers a member for a kind of answer.
 func (e *evaluation) considers(m *Member, k policy.AnswerKind) bool {
-	if (k == policy.IPv6 && e.class.skipsIPv6(m)) || (m.donor && e.class.skipDonors) {
+	if m.donor && e.class.skipDonors {
+		return false
+	}
+	if k == policy.IPv6 && (m.addresses.noIPv6 || e.class.skipsIPv6(m) || e.class.isElsewhere(m)) {
 		return false
 	}
 
@@ -43,33 +46,33 @@ func (t *Tree) HasAddresses(family policy.AnswerKind) bool { return t.addresses[
 // evaluateMixed evaluates a tree of aliases and addresses. A CNAME applies to every type (RFC 2181 section 10.1), so
 // the share of the aliases must not depend on the family: a client that gets addresses gets no alias for a family they
 // lack.
-func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, trace *[]Step) Result {
-	deciding := t.decidingFamily()
-	all := t.evaluate(deciding, anyFamily, class, false, nil)
+func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, trace *[]Step) Result {
+	deciding, form := t.decidingFamily(), t.decidingForm(class)
+	all := t.evaluate(deciding, form, class, false, nil)
 	aliases, part := filterShares(all.Shares, func(m *Member) bool { return m.Alias })
 	_, rest := filterShares(all.Shares, func(m *Member) bool { return !m.Alias })
 	if rest == 0 {
-		return t.evaluate(deciding, anyFamily, class, false, trace)
+		return t.evaluate(deciding, form, class, false, trace)
 	}
 
-	if t.mustUseAliases(class) {
+	if form == anyFamily && t.mustUseAliases(class) {
 		r := t.evaluate(k, onlyAliases, class, false, trace)
 		r.Need = sooner(r.Need, all.Need)
 		return r
 	}
 
 	if part == 0 {
-		r := t.evaluateFamily(k, onlyAddresses, class, together, trace)
+		r := t.evaluateFamily(k, onlyAddresses, class, trace)
 		r.Need = sooner(r.Need, all.Need)
 		return r
 	}
 
-	r := t.evaluate(deciding, anyFamily, class, false, trace)
+	r := t.evaluate(deciding, form, class, false, trace)
 	addresses, found := filterShares(all.Shares, func(m *Member) bool {
-		return !m.Alias && m.Has[k] && (k != policy.IPv6 || m.addresses.ipv6 == addressWorks)
+		return !m.Alias && m.Has[k] && (k != policy.IPv6 || (m.servesIPv6() && m.addresses.ipv6 == addressWorks))
 	})
-	if found == 0 {
-		addresses = append([]Share{}, t.evaluateFamily(k, onlyAddresses, class, together, nil).Shares...)
+	if found == 0 || class.ipv4 != nil {
+		addresses = append([]Share{}, t.evaluateFamily(k, onlyAddresses, class, nil).Shares...)
 	}
 
 	r.Split, r.Picks = true, nil
@@ -85,6 +88,16 @@ func (t *Tree) decidingFamily() policy.AnswerKind {
 		return policy.IPv4
 	}
 	return policy.IPv6
+}
+
+// decidingForm returns the members that count in the choice between aliases and addresses. Where AAAA answers follow the A
+// answers, those with only IPv6 count only if nothing else is available.
+func (t *Tree) decidingForm(class Class) answerForm {
+	available := func(f answerForm) bool { return t.evaluate(policy.IPv4, f, class, false, nil).Tier < LastResort }
+	if t.FollowsIPv4() && (available(anyForm) || !available(anyFamily)) {
+		return anyForm
+	}
+	return anyFamily
 }
 
 // mustUseAliases reports whether all clients move to the aliases because one family has no working address left. Far

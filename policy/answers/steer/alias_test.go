@@ -34,7 +34,7 @@ func TestAliasesBesideAddresses(t *testing.T) {
 	} {
 		tree := newWorld().pool("web", "us", 0, c.web...).pool("cdn", "eu", 0, "a cname "+c.cdn).treeOf(t, c.svc)
 		for k, want := range map[policy.AnswerKind]string{policy.IPv4: c.a, policy.IPv6: c.aaaa} {
-			if got := shares(tree.Evaluate(k, Class{}, true, nil)); !approxEqual(got, parseShares(t, want)) {
+			if got := shares(tree.Evaluate(k, Class{}, nil)); !approxEqual(got, parseShares(t, want)) {
 				t.Errorf("%s: %s gets %q, want %q", name, k, formatShares(got), want)
 			}
 		}
@@ -63,7 +63,7 @@ func TestDrainGivesWayBesideAliases(t *testing.T) {
 			w.s.Feature = level
 			w.s.Controls.Set("c1", policy.Control{ID: "c1", Target: c.drained, Action: policy.Drain, GiveWay: true})
 
-			if got := shares(w.treeOf(t, c.svc).Evaluate(policy.IPv4, Class{}, true, nil)); !approxEqual(got, parseShares(t, want)) {
+			if got := shares(w.treeOf(t, c.svc).Evaluate(policy.IPv4, Class{}, nil)); !approxEqual(got, parseShares(t, want)) {
 				t.Errorf("%s, at level %d: got %q, want %q", name, level, formatShares(got), want)
 			}
 		}
@@ -75,12 +75,16 @@ func TestDrainGivesWayBesideAliases(t *testing.T) {
 func TestOneFormForAllFamilies(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w, svc := drawWorld(t)
+		if rapid.Bool().Draw(t, "latest") {
+			w.latest()
+		}
+
 		tree := w.treeOf(t, svc)
 		orders, _ := drawOrders(t, w.s, svc)
 		var aliased [2]float64
 		picks := 0
 		for k := range policy.IPv6 + 1 {
-			for _, p := range tree.Evaluate(k, Class{Orders: orders}, true, nil).Picks {
+			for _, p := range tree.Evaluate(k, Class{Orders: orders}, nil).Picks {
 				picks++
 				if p.Pool.Members[p.Member].Alias {
 					aliased[k] += p.Probability
@@ -93,7 +97,7 @@ func TestOneFormForAllFamilies(t *testing.T) {
 		}
 
 		tree.PerFamily = true
-		if picks == 0 && len(tree.Evaluate(policy.IPv4, Class{Orders: orders}, true, nil).Picks) > 0 {
+		if picks == 0 && len(tree.Evaluate(policy.IPv4, Class{Orders: orders}, nil).Picks) > 0 {
 			t.Fatal("no family has an answer")
 		}
 	})

@@ -25,12 +25,12 @@ func (b *Band) Part() float64 { return float64(b.To-b.From) / 100 }
 //
 // A move that would harm the clients is left out. Where only one of two can apply, a drain goes before a share, and both
 // before a ramp.
-func (t *Tree) AppendBands(list []Band, k policy.AnswerKind, class Class, together bool) []Band {
+func (t *Tree) AppendBands(list []Band, k policy.AnswerKind, class Class) []Band {
 	if t.moves == nil {
-		return append(list, Band{To: 100, Tree: t, Result: t.Evaluate(k, class, together, nil)})
+		return append(list, Band{To: 100, Tree: t, Result: t.Evaluate(k, class, nil)})
 	}
 
-	d := divider{t, k, class, together}
+	d := divider{t, k, class}
 	controlled := d.band(selection{})
 	list = append(list, controlled)
 
@@ -58,16 +58,15 @@ func (t *Tree) AppendBands(list []Band, k policy.AnswerKind, class Class, togeth
 
 // A divider finds the bands of one class for one kind of answer.
 type divider struct {
-	tree     *Tree
-	kind     policy.AnswerKind
-	class    Class
-	together bool
+	tree  *Tree
+	kind  policy.AnswerKind
+	class Class
 }
 
 // band returns a band of all draws, in which the members of the selected moves are out.
 func (d divider) band(out selection) Band {
 	tree := d.tree.treeWithout(out)
-	r := tree.Evaluate(d.kind, d.class, d.together, nil)
+	r := tree.Evaluate(d.kind, d.class, nil)
 	for i := range r.Picks { // callers must see each member as it really is
 		r.Picks[i].Pool = d.tree.Pools[slices.Index(tree.Pools, r.Picks[i].Pool)]
 	}
@@ -129,14 +128,15 @@ func (d divider) withAllRamps(controlled *Band) Band {
 func (d divider) hasOlderMember(b *Band, r recovery) bool {
 	picks := b.Picks
 	if family := d.deciding(); family != d.kind {
-		picks = divider{d.tree, family, d.class, d.together}.band(b.out).Picks
+		picks = divider{d.tree, family, d.class}.band(b.out).Picks
 	}
 	return slices.ContainsFunc(picks, func(p Pick) bool { return !r.precedes(&p.Pool.Members[p.Member]) })
 }
 
-// deciding returns the kind of answer that decides which moves apply. In a mixed tree, it is the same for both families.
+// deciding returns the kind of answer that decides which moves apply. It is the same for both families in a mixed tree, and
+// where IPv6 follows IPv4.
 func (d divider) deciding() policy.AnswerKind {
-	if d.tree.Mixed() && d.kind.IsAddress() {
+	if (d.tree.Mixed() || d.tree.FollowsIPv4()) && d.kind.IsAddress() {
 		return d.tree.decidingFamily()
 	}
 	return d.kind
@@ -157,16 +157,35 @@ func (d divider) withRampsUpTo(percent int, controlled, all *Band) Band {
 // harms reports whether clients are worse off in one band than they were in another.
 func (d divider) harms(is, was *Band) bool {
 	ramp := is.out.ramps > 0
-	if !d.tree.Mixed() || !d.kind.IsAddress() {
+	if d.kind == policy.IPv6 && d.tree.FollowsIPv4() {
+		return d.harmsFollower(is, was)
+	}
+	if !d.tree.Mixed() || !d.kind.IsAddress() || d.tree.FollowsIPv4() {
 		return is.answersFewer(&was.Result) || is.servesWorse(&was.Result, d.kind, ramp)
 	}
 
 	// A CNAME applies to both families, so they must agree. Addresses that lack the other family are still an answer.
 	return slices.ContainsFunc([]policy.AnswerKind{policy.IPv4, policy.IPv6}, func(k policy.AnswerKind) bool {
-		family := divider{d.tree, k, d.class, d.together}
+		family := divider{d.tree, k, d.class}
 		after, before := family.band(is.out), family.band(was.out)
 		return (k == d.tree.decidingFamily() && after.answersFewer(&before.Result)) || after.servesWorse(&before.Result, k, ramp)
 	})
+}
+
+// harmsFollower is like harms for AAAA answers that follow the A answers. They move only if those may. An empty answer does no
+// harm to a client whose A answer leaves for a pool without IPv6.
+func (d divider) harmsFollower(is, was *Band) bool {
+	d.kind = policy.IPv4
+	is4, was4 := d.band(is.out), d.band(was.out)
+	switch {
+	case d.harms(&is4, &was4):
+		return true
+	case d.tree.Mixed(): // a CNAME applies to both families, so they must agree
+		return false
+	}
+
+	emptied := is.answersFewer(&was.Result) && !is4.leavesPoolsOf(&was4.Result)
+	return (emptied && !is.Partial) || is.servesWorse(&was.Result, policy.IPv6, is.out.ramps > 0)
 }
 
 // answersFewer reports whether more clients get no answer from r than from was.
@@ -221,7 +240,8 @@ func combine(bands []Band) Result {
 		return whole
 	}
 
-	whole.Picks, whole.Shares, whole.Split = nil, nil, false
+	whole.Picks, whole.Shares = nil, nil
+	whole.Split, whole.Partial = false, false
 	for _, b := range bands {
 		whole.Need = sooner(whole.Need, b.Need)
 		for _, p := range b.Picks {

@@ -57,7 +57,7 @@ func TestRoles(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var steps []Step
-			r := c.w.tree(t, c.steer).Evaluate(v4, Class{}, true, &steps)
+			r := c.w.tree(t, c.steer).Evaluate(v4, Class{}, &steps)
 			if got := shares(r); !approxEqual(got, parseShares(t, c.want)) || r.Tier != c.tier {
 				t.Errorf("tier %d: %s, want %d: %s\n%+v", r.Tier, formatShares(got), c.tier, c.want, steps)
 			}
@@ -73,7 +73,7 @@ func TestOnlyPromotionMovesWriters(t *testing.T) {
 		w := newWorld().pool("p", "us", 0, "a up primary holds", "b up replica in=eu")
 		action.ID = "c1"
 		w.s.Controls.Set("c1", action)
-		r := w.tree(t, forRole(monitor.RolePrimary, pool("p")).Steering).Evaluate(v4, Class{Shed: map[string]float64{"p": 1}}, true, nil)
+		r := w.tree(t, forRole(monitor.RolePrimary, pool("p")).Steering).Evaluate(v4, Class{Shed: map[string]float64{"p": 1}}, nil)
 		if got := shares(r); !approxEqual(got, parseShares(t, "p/a")) {
 			t.Errorf("with %s, the writers' shares are %s, want all on p/a", action.Action, formatShares(got))
 		}
@@ -96,17 +96,16 @@ func TestRolesInAnyWorld(t *testing.T) {
 				if tree.Pools[0].Members[at].Has[k] {
 					want[name+"/"+o.Spec.Endpoints[at].Name] = 1
 				}
-				if got := shares(tree.Evaluate(k, Class{}, svc.Families != "independent", nil)); !approxEqual(got, want) {
+				if got := shares(tree.Evaluate(k, Class{}, nil)); !approxEqual(got, want) {
 					t.Fatalf("%s: writers get %s, and the primary is %s", k, formatShares(got), formatShares(want))
 				}
 			}
 
-			svc.Steer = forRole(monitor.RoleReplica, pool(name)).Steering
-			tree = w.treeOf(t, svc)
+			tree = w.treeOf(t, withFamilies(forRole(monitor.RoleReplica, pool(name)).Steering, false))
 			members := tree.Pools[0].Members
 			for k := range policy.AnswerKinds {
 				well := func(m Member) bool { return m.Has[k] && m.Drained == "" && m.Status != policy.Down }
-				for _, p := range tree.Evaluate(k, Class{}, false, nil).Picks {
+				for _, p := range tree.Evaluate(k, Class{}, nil).Picks {
 					if !well(members[p.Member]) && slices.ContainsFunc(members, well) {
 						t.Fatalf("%s: readers get %s, which is down or drained, and others are not", k, members[p.Member].ID)
 					}
@@ -132,7 +131,7 @@ func TestMonitorRequiringPrimary(t *testing.T) {
 	} {
 		w := newWorld()
 		w.s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "m", Postgres: &monitor.DatabaseCheck{User: "u", Role: monitor.RolePrimary}}})
-		r := w.pool("p", "us", 0, c.endpoints...).tree(t, pool("p").Steering).Evaluate(v4, Class{}, true, nil)
+		r := w.pool("p", "us", 0, c.endpoints...).tree(t, pool("p").Steering).Evaluate(v4, Class{}, nil)
 		if got := shares(r); !approxEqual(got, parseShares(t, c.want)) || r.Tier != c.tier {
 			t.Errorf("%s: tier %d: %s, want %d: %s", strings.Join(c.endpoints, ", "), r.Tier, formatShares(got), c.tier, c.want)
 		}

@@ -10,8 +10,8 @@ import (
 // Otherwise it returns class: not every donor blocks writes, and another database would not have the same data.
 //
 // The writers of a branch with role: primary leave a donor when the pool's primary changes, so that they do not return.
-func (t *Tree) avoidDonors(k policy.AnswerKind, class Class, together bool) Class {
-	usual := t.evaluateKind(k, class, together, nil)
+func (t *Tree) avoidDonors(k policy.AnswerKind, class Class) Class {
+	usual := t.evaluateKind(k, class, nil)
 
 	var clusters []uint64
 	for _, p := range usual.Picks {
@@ -31,7 +31,7 @@ func (t *Tree) avoidDonors(k policy.AnswerKind, class Class, together bool) Clas
 
 	strict := class
 	strict.skipDonors = true
-	if r := t.evaluateKind(k, strict, together, nil); r.Tier > usual.Tier || !r.canReplace(&usual) || slices.ContainsFunc(r.Picks, unfit) {
+	if r := t.evaluateKind(k, strict, nil); r.Tier > usual.Tier || !r.canReplace(&usual) || slices.ContainsFunc(r.Picks, unfit) {
 		return class
 	}
 	return strict

@@ -28,7 +28,7 @@ func TestDonors(t *testing.T) {
 		"each of them runs alone": {of("a up donor=0").pool("q", "eu", 0, "a up synced=0"), both, "p/a"},
 	} {
 		var steps []Step
-		r := c.w.tree(t, c.steer).Evaluate(v4, Class{}, true, &steps)
+		r := c.w.tree(t, c.steer).Evaluate(v4, Class{}, &steps)
 		if got := shares(r); !approxEqual(got, parseShares(t, c.want)) || r.Tier != Available {
 			t.Errorf("%s: tier %d: %s, want %s", name, r.Tier, formatShares(got), c.want)
 		}

@@ -89,6 +89,9 @@ type Result struct {
 	// client must get the same group for every type. If the addresses lack the kind, their group is empty and Picks sum
 	// to less than 1.
 	Split bool
+	// Partial is true if some sticky clients get no IPv6 address, because their destination has none. Their groups in
+	// Shares are empty, and Picks sum to less than 1.
+	Partial bool
 	// Declined is true if the clients are database writers that this node refuses to answer. There are no Picks.
 	Declined bool
 	// IPv4Only is true if an AAAA query gets an empty answer to keep the client at the endpoints of its A query.
@@ -129,53 +132,69 @@ type Class struct {
 
 	skipIPv6From addressRank // if set, members whose IPv6 has this rank or a worse one count as having none
 	skipDonors   bool        // Galera donors count as having no records
+
+	ipv4     *Result          // if set, the A answer that the AAAA answer follows
+	onlyIPv6 map[*Member]bool // if not nil, all other members count as having no IPv6 address
 }
 
 // Evaluate returns the distribution of endpoints for a kind of answer and a class of clients.
 //
-// If together is set and the service has both families, A and AAAA answers are restricted to regions that have both.
-// Other kinds follow them where they can, but never move them. If trace is not nil, the steps that led to the result
-// are appended to it.
+// By default, AAAA answers follow the A answers; see [Tree.FollowsIPv4] and [Tree.Together]. If trace is not nil, the steps
+// that led to the result are appended to it.
 //
 // If the tree has moves, the result is the mixture of its bands, and the trace is that of the first. See [Tree.AppendBands].
-func (t *Tree) Evaluate(k policy.AnswerKind, class Class, together bool, trace *[]Step) Result {
+func (t *Tree) Evaluate(k policy.AnswerKind, class Class, trace *[]Step) Result {
 	if !t.Serves[k] {
 		return Result{Tier: Nothing}
 	}
 
 	if t.moves != nil {
-		bands := t.AppendBands(nil, k, class, together)
+		bands := t.AppendBands(nil, k, class)
 		if trace != nil {
-			bands[0].Tree.Evaluate(k, class, together, trace)
+			bands[0].Tree.Evaluate(k, class, trace)
 		}
 		return combine(bands)
 	}
 
-	if t.chases != nil {
-		class.spread = t.spreadFor(k, class, together)
-	}
-	if len(t.failing) > 0 && class.spread == nil {
-		class = t.avoidFailing(k, class, together)
-	}
-
-	if t.donors {
-		class = t.avoidDonors(k, class, together)
+	if k == policy.IPv6 && t.FollowsIPv4() {
+		class = t.following(class)
+	} else {
+		class = t.adjusted(k, class)
 	}
 
-	r := t.evaluateKind(k, class, together, trace)
+	r := t.evaluateKind(k, class, trace)
 	if slices.ContainsFunc(r.Picks, func(p Pick) bool { return t.refusesWriters(p.Pool) }) {
 		return Result{Tier: Withheld, Need: 1, Declined: true}
 	}
 	return r
 }
 
-// evaluateKind is like Evaluate, but leaves failing pools and refused writers to the caller.
-func (t *Tree) evaluateKind(k policy.AnswerKind, class Class, together bool, trace *[]Step) Result {
-	if t.Mixed() && k.IsAddress() && !t.PerFamily {
-		return t.evaluateMixed(k, class, together, trace)
+// adjusted returns the class with its spreads, and with the failing pools and donors that it avoids.
+func (t *Tree) adjusted(k policy.AnswerKind, class Class) Class {
+	if t.chases != nil && class.spread == nil {
+		class.spread = t.spreadFor(k, class)
 	}
-	return t.evaluateFamily(k, anyForm, class, together, trace)
+	if len(t.failing) > 0 && class.spread == nil {
+		class = t.avoidFailing(k, class)
+	}
+
+	if t.donors {
+		class = t.avoidDonors(k, class)
+	}
+	return class
 }
+
+// evaluateKind is like Evaluate, but leaves failing pools and refused writers to the caller.
+func (t *Tree) evaluateKind(k policy.AnswerKind, class Class, trace *[]Step) Result {
+	if t.Mixed() && k.IsAddress() && !t.PerFamily {
+		return t.evaluateMixed(k, class, trace)
+	}
+	return t.evaluateFamily(k, anyForm, class, trace)
+}
+
+// Together reports whether A and AAAA answers are restricted to regions that have both. Other kinds then follow them where
+// they can, but never move them.
+func (t *Tree) Together() bool { return t.families == policy.FamiliesTogether }
 
 // evaluate returns the result of the first pass that has one, among the members of a form.
 func (t *Tree) evaluate(k policy.AnswerKind, f answerForm, class Class, together bool, trace *[]Step) Result {

@@ -56,7 +56,7 @@ func (e *evaluation) branchWithoutResort(n *Node, k policy.AnswerKind) (shares [
 		}
 	}
 
-	if e.tier <= Unjudged && count < n.Min {
+	if e.tier <= Unjudged && count < n.Min && e.class.onlyIPv6 == nil { // a destination has met its minimum already
 		if count > 0 {
 			e.traceDropped(at, "%s: %d of its branches are available, %d needed", n.Path, count, n.Min)
 		}

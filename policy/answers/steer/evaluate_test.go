@@ -127,14 +127,14 @@ func TestEvaluate(t *testing.T) {
 		{"a branch without the family is backed out of", newWorld().pool("us", "us", 0, "a up 4").pool("eu", "eu", 0, "a up 46"), failover(pool("us"), pool("eu")), v6, nil, "eu/a", Available},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			tree := c.w.tree(t, c.steer)
+			tree := c.w.treeOf(t, withFamilies(c.steer, false))
 			var trace []Step
-			r := tree.Evaluate(c.family, Class{Orders: c.orders}, false, &trace)
+			r := tree.Evaluate(c.family, Class{Orders: c.orders}, &trace)
 			if got := shares(r); r.Tier != c.tier || !approxEqual(got, parseShares(t, c.want)) {
 				t.Fatalf("tier %d (%v): %s\nwant tier %d: %s", r.Tier, r.Tier, formatShares(got), c.tier, c.want)
 			}
 
-			quiet := tree.Evaluate(c.family, Class{Orders: c.orders}, false, nil)
+			quiet := tree.Evaluate(c.family, Class{Orders: c.orders}, nil)
 			if !approxEqual(shares(quiet), shares(r)) {
 				t.Fatal("tracing changes the result")
 			}
@@ -143,6 +143,14 @@ func TestEvaluate(t *testing.T) {
 			}
 		})
 	}
+}
+
+// withFamilies returns a service whose families are steered together, or else independently.
+func withFamilies(tree policy.Steering, together bool) *policy.Service {
+	if together {
+		return &policy.Service{Steer: tree, Families: policy.FamiliesTogether}
+	}
+	return &policy.Service{Steer: tree, Families: policy.FamiliesIndependent}
 }
 
 func TestFamilies(t *testing.T) {
@@ -171,9 +179,9 @@ func TestFamilies(t *testing.T) {
 		{"a service of one family", base("a up 4", "a up 4", "a up 4"), near, order, true, "us/a", "", false, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			tree := c.w.tree(t, c.steer)
-			r4 := tree.Evaluate(v4, Class{Orders: c.orders}, c.together, nil)
-			r6 := tree.Evaluate(v6, Class{Orders: c.orders}, c.together, nil)
+			tree := c.w.treeOf(t, withFamilies(c.steer, c.together))
+			r4 := tree.Evaluate(v4, Class{Orders: c.orders}, nil)
+			r6 := tree.Evaluate(v6, Class{Orders: c.orders}, nil)
 			if !approxEqual(shares(r4), parseShares(t, c.want4)) || !approxEqual(shares(r6), parseShares(t, c.want6)) {
 				t.Fatalf("IPv4: %s\nIPv6: %s\nwant  %s\nand   %s", formatShares(shares(r4)), formatShares(shares(r6)), c.want4, c.want6)
 			}
@@ -214,9 +222,9 @@ func TestRecords(t *testing.T) {
 			map[policy.AnswerKind]string{policy.MX: "us/a"}, Available},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			tree := c.w.tree(t, c.steer)
+			tree := c.w.treeOf(t, withFamilies(c.steer, c.together))
 			for k, want := range c.want {
-				r := tree.Evaluate(k, Class{Orders: [][]uint8{{0, 1, 2}}}, c.together, nil)
+				r := tree.Evaluate(k, Class{Orders: [][]uint8{{0, 1, 2}}}, nil)
 				if got := shares(r); !approxEqual(got, parseShares(t, want)) || (k == policy.MX && r.Tier != c.tier) {
 					t.Errorf("%s: tier %d: %s, want %s", k, r.Tier, formatShares(got), want)
 				}
@@ -309,9 +317,9 @@ func TestTrace(t *testing.T) {
 		pool("us", "us", 0, "a down", "b up drained", "c down 6").
 		pool("eu", "eu", 0, "a up", "b unknown", "c up w=0", "d up 6").
 		pool("ap", "ap", 0, "a up")
-	tree := w.tree(t, nearest(pool("us"), branch(weighted(pool("eu"), weight(0, pool("ap")))), pool("ap")))
+	tree := w.treeOf(t, withFamilies(nearest(pool("us"), branch(weighted(pool("eu"), weight(0, pool("ap")))), pool("ap")), false))
 	var trace []Step
-	tree.Evaluate(v4, Class{Orders: [][]uint8{{0, 1, 2}}}, false, &trace)
+	tree.Evaluate(v4, Class{Orders: [][]uint8{{0, 1, 2}}}, &trace)
 
 	got := map[string]string{}
 	for _, s := range trace {
@@ -339,7 +347,7 @@ func TestTrace(t *testing.T) {
 	// The trace gives the numbers for minAvailable, and each tier has its own description.
 	w2 := newWorld().pool("us", "us", 2, "a up", "b down").pool("eu", "eu", 0, "a up")
 	trace = nil
-	w2.tree(t, failover(pool("us"), pool("eu"))).Evaluate(v4, Class{}, false, &trace)
+	w2.tree(t, failover(pool("us"), pool("eu"))).Evaluate(v4, Class{}, &trace)
 
 	if !slices.ContainsFunc(trace, func(s Step) bool {
 		return slices.Contains(s.Dropped, "pool us: 1 of its servers are available, 2 needed")
@@ -358,7 +366,7 @@ func TestTrace(t *testing.T) {
 	// An unknown reserve next to an unknown weighted member is dropped for being a reserve, not for its health.
 	w3 := newWorld().pool("p", "us", 0, "a unknown", "b unknown w=0")
 	trace = nil
-	w3.tree(t, pool("p").Steering).Evaluate(v4, Class{}, false, &trace)
+	w3.tree(t, pool("p").Steering).Evaluate(v4, Class{}, &trace)
 	if len(trace) != 1 || !slices.Equal(trace[0].Dropped, []string{"endpoint/p/b: weight 0, standby only"}) {
 		t.Errorf("trace = %+v, want one step that drops endpoint/p/b as a standby of weight 0", trace)
 	}

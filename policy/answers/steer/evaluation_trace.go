@@ -144,6 +144,10 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 		return "has addresses, and this client gets a hostname"
 	case k == policy.IPv6 && e.class.skipsIPv6(m):
 		return "its IPv6 is down"
+	case k == policy.IPv6 && m.Has[k] && !m.servesIPv6():
+		return "its IPv6 address has never passed a probe"
+	case k == policy.IPv6 && m.Has[k] && e.class.isElsewhere(m):
+		return "is not where this client's A answer leads"
 	case m.donor && e.class.skipDonors:
 		return "is a Galera donor, and a synced member is available"
 	case !e.considers(m, k):

@@ -185,8 +185,8 @@ func (t *Tree) appendInUse(n *Node, list *[]*Node) (available bool) {
 const keepsItsOwn = 1e-8
 
 // avoidFailing returns the class that leaves the tree's failing pools as far as it has clearly better ones.
-func (t *Tree) avoidFailing(k policy.AnswerKind, class Class, together bool) Class {
-	home := t.evaluateKind(k, class, together, nil)
+func (t *Tree) avoidFailing(k policy.AnswerKind, class Class) Class {
+	home := t.evaluateKind(k, class, nil)
 	for _, p := range t.failing {
 		if sharesByPool(home)[p.Name] <= negligible {
 			continue
@@ -202,13 +202,13 @@ func (t *Tree) avoidFailing(k policy.AnswerKind, class Class, together bool) Cla
 		if p.Regained > 0 && !p.legacyMoves {
 			leaving = 0 // these clients have returned, and the others are in a band where it has regained none
 		}
-		if !p.leaves && sharesByPool(t.evaluateKind(k, Class{Orders: class.Orders, flakyIsUp: true}, together, nil))[p.Name] > negligible {
+		if !p.leaves && sharesByPool(t.evaluateKind(k, Class{Orders: class.Orders, flakyIsUp: true}, nil))[p.Name] > negligible {
 			leaving, why = keepsItsOwn, "takes no clients from other pools"
 		}
 		next.Shed[p.Name] = max(next.Shed[p.Name], leaving)
 		next.avoided[p.Name] = fmt.Sprintf("%s, because %d%% of its probes failed (maxFailureRate)", why, p.Rate)
 
-		if moved, ok := t.toBetter(k, next, together, &home, &p); ok {
+		if moved, ok := t.toBetter(k, next, &home, &p); ok {
 			class, home = next, moved
 		}
 	}
@@ -217,10 +217,10 @@ func (t *Tree) avoidFailing(k policy.AnswerKind, class Class, together bool) Cla
 
 // toBetter evaluates a class that leaves a pool. It closes each pool to those clients that is not clearly better, by
 // adding it to the class. ok is false if they cannot be kept from such a pool.
-func (t *Tree) toBetter(k policy.AnswerKind, class Class, together bool, home *Result, from *failingPool) (r Result, ok bool) {
+func (t *Tree) toBetter(k policy.AnswerKind, class Class, home *Result, from *failingPool) (r Result, ok bool) {
 	had := sharesByPool(*home)
 	for {
-		r = t.evaluateKind(k, class, together, nil)
+		r = t.evaluateKind(k, class, nil)
 		has := sharesByPool(r)
 		if has[from.Name] > had[from.Name]-negligible {
 			return r, false
@@ -288,11 +288,11 @@ func (n *Node) withReserves(shares []Share, order []int, children []childResult)
 
 // FullyServed returns the IDs of the members of a pool that have all their clients of a class. ok is false if failure
 // rates take any of the class away from the pool.
-func (t *Tree) FullyServed(pool string, orders [][]uint8, k policy.AnswerKind, together bool) (served []string, ok bool) {
+func (t *Tree) FullyServed(pool string, orders [][]uint8, k policy.AnswerKind) (served []string, ok bool) {
 	class := Class{Orders: orders}
-	bands := t.AppendBands(nil, k, class, together)
+	bands := t.AppendBands(nil, k, class)
 	for _, band := range bands {
-		if sharesByPool(band.Result)[pool] < sharesByPool(band.Tree.evaluateKind(k, class, together, nil))[pool]-negligible {
+		if sharesByPool(band.Result)[pool] < sharesByPool(band.Tree.evaluateKind(k, class, nil))[pool]-negligible {
 			return nil, false
 		}
 	}

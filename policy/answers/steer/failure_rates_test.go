@@ -81,7 +81,7 @@ func (w *world) checkShares(t *testing.T, name string, level int, s policy.Steer
 	w.s.Feature = level
 	tree := w.tree(t, s)
 	for _, trace := range []*[]Step{nil, {}} {
-		if got := formatShares(shares(tree.Evaluate(v4, class, true, trace))); got != formatShares(parseShares(t, want)) {
+		if got := formatShares(shares(tree.Evaluate(v4, class, trace))); got != formatShares(parseShares(t, want)) {
 			t.Errorf("%s, at level %d: %s, want %s", name, level, got, want)
 		}
 	}

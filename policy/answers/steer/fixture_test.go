@@ -12,6 +12,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/location"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
@@ -43,7 +44,7 @@ func newWorld() *world {
 
 // pool adds a monitored pool. Each endpoint is "NAME STATUS [FAMILY] [w=N] [ramp=N] [in=REGION] [gold] [drained]
 // [primary|replica|lagging|synced=N|donor=N] [holds] [fails=N|wavers=N|clean=N] [flaky] [whole] [calm|recovered] [regained=N]
-// [relapsed|spread]".
+// [relapsed|spread] [unproven|dead6]".
 // FAMILY is 4 (the default), 6, 46, cname or empty, followed by any record types:
 // 46+MX+TXT.
 func (w *world) pool(name, region string, minAvailable int, endpoints ...string) *world {
@@ -118,6 +119,7 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 				v.Standing = &policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Hidden: true}
 			case "holds": // the pool's designated primary
 				w.s.Primaries.Set(name, policy.Primary{Endpoint: f[0]})
+			case "unproven", "dead6": // of the IPv6 address beside IPv4, and read below
 			case "drained":
 				w.drain("endpoint/" + name + "/" + f[0])
 			default:
@@ -140,9 +142,22 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 		if v.Status != policy.Unknown {
 			w.s.Verdicts.Set(v.Check, v)
 		}
+		if family == "46" && !slices.Contains(f, "unproven") {
+			own := policy.Verdict{Check: policy.AddressCheckID(v.Check, v6), Status: policy.Up, Ramp: 100, PassedIPv6: true}
+			if slices.Contains(f, "dead6") {
+				own.Status = policy.Down
+			}
+			w.s.Verdicts.Set(own.Check, own)
+		}
 	}
 
 	w.s.Pools.Set(name, policy.Object[policy.Pool]{Rev: 1, Spec: p})
+	return w
+}
+
+// latest puts the world at the latest feature level.
+func (w *world) latest() *world {
+	w.s.Feature = feature.Latest
 	return w
 }
 

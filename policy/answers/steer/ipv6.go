@@ -6,15 +6,22 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// evaluateFamily is like evaluate, but gives a client no IPv6 address while its IPv4 answer works and the alternative
+// evaluateFamily is like evaluate, but applies the service's rule for IPv6.
+func (t *Tree) evaluateFamily(k policy.AnswerKind, f answerForm, class Class, trace *[]Step) Result {
+	switch {
+	case k != policy.IPv6:
+		return t.evaluate(k, f, class, t.Together(), trace)
+	case class.ipv4 != nil:
+		return t.followIPv4(f, class, trace)
+	}
+	return t.steerIPv6(f, class, trace)
+}
+
+// steerIPv6 is like evaluateIPv6, but gives a client no IPv6 address while its IPv4 answer works and the alternative
 // would be a last resort, a server that is drained and down, or a region that it was not steered to. Clients prefer IPv6,
 // so all that have it would go there.
-func (t *Tree) evaluateFamily(k policy.AnswerKind, f answerForm, class Class, together bool, trace *[]Step) Result {
-	if k != policy.IPv6 {
-		return t.evaluate(k, f, class, together, trace)
-	}
-
-	r := t.evaluateIPv6(f, class, together, trace)
+func (t *Tree) steerIPv6(f answerForm, class Class, trace *[]Step) Result {
+	r := t.evaluateIPv6(f, class, trace)
 	if t.LegacyIPv6 || !t.addresses[policy.IPv4] {
 		return r
 	}
@@ -25,7 +32,7 @@ func (t *Tree) evaluateFamily(k policy.AnswerKind, f answerForm, class Class, to
 		return r
 	}
 
-	v4 := t.evaluate(policy.IPv4, f, class, together, nil)
+	v4 := t.evaluate(policy.IPv4, f, class, t.Together(), nil)
 	empty := Result{Tier: Nothing, Need: sooner(r.Need, v4.Need), IPv4Only: true}
 	switch {
 	case v4.lacksIPv6:
@@ -34,11 +41,19 @@ func (t *Tree) evaluateFamily(k policy.AnswerKind, f answerForm, class Class, to
 		return r
 	}
 
-	e := evaluation{tree: t, tier: DrainedDown, form: f, class: class}
-	if own, _ := e.branch(t.Root, k); len(own) > 0 && !hasResort(own) {
+	if len(t.ownIPv6(f, class)) > 0 {
 		empty.Tier = Withheld // the client has IPv6 endpoints of its own, and they have failed
 	}
 	return empty
+}
+
+// ownIPv6 returns the endpoints that a class would get for AAAA if none were down or drained, unless that is a last resort.
+func (t *Tree) ownIPv6(f answerForm, class Class) (picks []Pick) {
+	e := evaluation{tree: t, tier: DrainedDown, form: f, class: class}
+	if own, _ := e.branch(t.Root, policy.IPv6); !hasResort(own) {
+		flatten(own, 1, &picks)
+	}
+	return picks
 }
 
 // asResort marks shares as coming from a lastResort branch, and returns them.
@@ -78,12 +93,12 @@ func (t *Tree) aliasRegions(e evaluation, dual map[string]bool) (regions []strin
 }
 
 // IPv6Standby returns the path of a first choice that has IPv4 addresses but no IPv6, and names its standby that has
-// IPv6 addresses. They are "" if there is none.
-func (t *Tree) IPv6Standby() (first, standby string) { return t.Root.ipv6Standby() }
+// IPv6 addresses, and so gets the IPv6 clients. They are "" if there is none.
+func (t *Tree) IPv6Standby() (first, standby string) { return t.Root.ipv6Standby(t.FollowsIPv4()) }
 
-func (n *Node) ipv6Standby() (first, standby string) {
+func (n *Node) ipv6Standby(followsIPv4 bool) (first, standby string) {
 	lacks := func(has func(policy.AnswerKind) bool) bool { return has(policy.IPv4) && !has(policy.IPv6) }
-	if n.Pool != nil && n.Role == "" {
+	if n.Pool != nil && n.Role == "" && !followsIPv4 {
 		weighted := func(k policy.AnswerKind) bool {
 			return slices.ContainsFunc(n.Pool.Members, func(m Member) bool { return m.Weight > 0 && m.Has[k] })
 		}
@@ -100,13 +115,13 @@ func (n *Node) ipv6Standby() (first, standby string) {
 		}
 
 		other := slices.IndexFunc(n.Children, func(c *Node) bool { return c.HasAddresses(policy.IPv6) })
-		if other >= 0 && lacks(preferred.HasAddresses) {
+		if other >= 0 && lacks(preferred.HasAddresses) && !(followsIPv4 && n.Children[other].HasAddresses(policy.IPv4)) {
 			return preferred.Children[0].Path, n.Children[other].Path
 		}
 	}
 
 	for _, c := range n.Children {
-		first, standby = c.ipv6Standby()
+		first, standby = c.ipv6Standby(followsIPv4)
 		if first != "" {
 			break
 		}

@@ -26,7 +26,7 @@ func TestIPv6StaysWithWorkingIPv4(t *testing.T) {
 	} {
 		tree := newWorld().pool("web", "eu", 0, c.web...).pool("other", "us", 0, "a up 46").treeOf(t, c.svc)
 		for k, want := range map[policy.AnswerKind]string{policy.IPv4: c.a, policy.IPv6: c.aaaa} {
-			r := tree.Evaluate(k, Class{}, true, nil)
+			r := tree.Evaluate(k, Class{}, nil)
 			if got := shares(r); !approxEqual(got, parseShares(t, want)) || (k == policy.IPv6 && r.Tier != c.tier) {
 				t.Errorf("%s: %s gets %q at tier %d, want %q", name, k, formatShares(got), r.Tier, want)
 			}
@@ -66,7 +66,7 @@ func TestProvisionalMembers(t *testing.T) {
 	} {
 		w := newWorld().pool("web", "us", c.min, append([]string{"new unknown"}, c.others...)...).pool("standby", "us", 0, "a up")
 		w.s.Verdicts.Set("web/new@m", policy.Verdict{Check: "web/new@m", Ramp: 100, NewHost: "192.0.2.1", Provisional: true})
-		got := shares(w.tree(t, failover(pool("web"), pool("standby"))).Evaluate(policy.IPv4, Class{}, false, nil))
+		got := shares(w.tree(t, failover(pool("web"), pool("standby"))).Evaluate(policy.IPv4, Class{}, nil))
 		if !approxEqual(got, parseShares(t, c.want)) {
 			t.Errorf("%s: got %q, want %q", name, formatShares(got), c.want)
 		}

@@ -117,12 +117,12 @@ func (d Demand) pressureOn(p *Pool, clients float64) Pressure {
 //
 // Shed reacts to the latest load alone, and so oscillates. It is used only below feature.Shedding, where all nodes must
 // answer as earlier releases do. See [Tree.AddOverflows].
-func (t *Tree) Shed(classes []WeightedClass, k policy.AnswerKind, together bool, d Demand) {
+func (t *Tree) Shed(classes []WeightedClass, k policy.AnswerKind, d Demand) {
 	if !d.Known && !slices.ContainsFunc(t.Pools, func(p *Pool) bool { return p.Pressure.Shed > 0 }) {
 		return
 	}
 
-	home := t.sharesByClass(classes, k, together, nil)
+	home := t.sharesByClass(classes, k, nil)
 	served := map[string]float64{} // by pool: the weight of its clients
 	totalWeight := 0.0
 	for i := range classes {
@@ -148,7 +148,7 @@ func (t *Tree) Shed(classes []WeightedClass, k policy.AnswerKind, together bool,
 		return
 	}
 
-	away := t.sharesByClass(classes, k, together, overloaded)
+	away := t.sharesByClass(classes, k, overloaded)
 	order := cheapestFirst(classes)
 	for _, p := range t.Pools {
 		if overloaded[p.Name] == 0 || served[p.Name] == 0 {
@@ -178,10 +178,10 @@ func (t *Tree) Shed(classes []WeightedClass, k policy.AnswerKind, together bool,
 }
 
 // sharesByClass returns each class's distribution by pool, with shed as its [Class.Shed].
-func (t *Tree) sharesByClass(classes []WeightedClass, k policy.AnswerKind, together bool, shed map[string]float64) []map[string]float64 {
+func (t *Tree) sharesByClass(classes []WeightedClass, k policy.AnswerKind, shed map[string]float64) []map[string]float64 {
 	shares := make([]map[string]float64, len(classes))
 	for i := range classes {
-		shares[i] = sharesByPool(t.Evaluate(k, Class{Orders: classes[i].Orders, Shed: shed}, together, nil))
+		shares[i] = sharesByPool(t.Evaluate(k, Class{Orders: classes[i].Orders, Shed: shed}, nil))
 	}
 	return shares
 }

@@ -36,7 +36,7 @@ func loadedWorld(load, apLoad float64) *world {
 // shedShares returns the share of each class that us sheds.
 func shedShares(w *world, t *testing.T, crowds []WeightedClass) (list []float64) {
 	tree := w.tree(t, nearest(pool("us"), pool("ap"), pool("eu")))
-	tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: oneSharer})
+	tree.Shed(crowds, policy.IPv4, Demand{Sharers: oneSharer})
 	for i := range crowds {
 		list = append(list, math.Round(crowds[i].Shed["us"]*1000)/1000)
 	}
@@ -72,7 +72,7 @@ func TestShed(t *testing.T) {
 		w.s.Loads.Delete("pool/ap")
 		crowds := equalClasses(9000, 100, 3000, 500)
 		tree := w.tree(t, nearest(pool("us"), pool("ap"), pool("eu")))
-		tree.Shed(crowds, policy.IPv4, true, Demand{Load: c.load, Known: true, Sharers: oneSharer})
+		tree.Shed(crowds, policy.IPv4, Demand{Load: c.load, Known: true, Sharers: oneSharer})
 
 		got := []float64{}
 		for i := range crowds {
@@ -91,7 +91,7 @@ func TestShedAmongSiblings(t *testing.T) {
 		w := loadedWorld(160, apLoad)
 		tree := w.tree(t, weighted(pool("us"), pool("ap")))
 		crowds := []WeightedClass{{Weight: 1}}
-		tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: oneSharer})
+		tree.Shed(crowds, policy.IPv4, Demand{Sharers: oneSharer})
 		if got := crowds[0].Shed["us"]; (want == 0 && got > 0) || (want > 0 && math.Abs(got-0.5) > 1e-6) { // ap has room for half of 160
 			t.Errorf("with %v at ap, us sheds %v", apLoad, got)
 		}
@@ -120,11 +120,11 @@ func TestShedRespectsCapacity(t *testing.T) {
 
 		crowds := equalClasses(extra...)
 		tree := w.tree(t, nearest(pool("us"), pool("ap"), pool("eu")))
-		tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: oneSharer})
+		tree.Shed(crowds, policy.IPv4, Demand{Sharers: oneSharer})
 		us, ap := tree.Pools[0].Pressure, tree.Pools[1].Pressure
 		gone, came := 0.0, 0.0
 		for i := range crowds {
-			r := tree.Evaluate(policy.IPv4, crowds[i].Class, true, nil)
+			r := tree.Evaluate(policy.IPv4, crowds[i].Class, nil)
 			sum := 0.0
 			for _, p := range r.Picks {
 				sum += p.Probability

@@ -28,8 +28,10 @@ type oracle struct {
 	family         policy.AnswerKind
 	level          int                // 1 available; 2 with those without a verdict; 3 minAvailable waived; 4 undrained though down; 5 drained, not down; 6 drained and down
 	regions        map[string]bool    // regions allowed by families: together; nil for all
+	only           map[endpoint]bool  // the endpoints that an AAAA answer is confined to; nil for all
 	orders         map[string][]uint8 // orders of the client-dependent branches, by path
 	lastGoodCutoff int64              // at level 4: exclude endpoints that went down before this time
+	findsOwn       bool               // see fromResort
 	withheld       bool               // some branch's lastResort is nodata
 }
 
@@ -204,6 +206,11 @@ func serves(e *policy.Endpoint, f policy.AnswerKind) bool {
 	return slices.ContainsFunc(e.Addrs(), func(a netip.Addr) bool { return a.Is4() == (f == policy.IPv4) })
 }
 
+// wants reports whether an endpoint may give the oracle's kind of answer.
+func (o *oracle) wants(p *policy.Pool, e *policy.Endpoint) bool {
+	return serves(e, o.family) && (o.only == nil || o.only[endpoint{p.Name, e.Name}])
+}
+
 // usable returns the endpoints of a pool that of accepts and that may serve at the oracle's level, after the rules for
 // unknown endpoints and reserves.
 func (o *oracle) usable(p *policy.Pool, of func(*policy.Endpoint) bool) []*policy.Endpoint {
@@ -335,7 +342,7 @@ func (o *oracle) eval(s *policy.Steering, path string) map[endpoint]float64 {
 	if last == nil || o.level != 4 {
 		d := o.inner(s, path)
 		if len(d) == 0 && o.level > 4 && last != nil && last.Mode == "" {
-			return o.eval(&last.Steering, path+" resort")
+			return o.fromResort(o.eval(&last.Steering, path+" resort"))
 		}
 		return d
 	}
@@ -355,7 +362,7 @@ func (o *oracle) eval(s *policy.Steering, path string) map[endpoint]float64 {
 			p, _ := o.s.Pools.Get(name)
 			for i := range p.Spec.Endpoints {
 				e := &p.Spec.Endpoints[i]
-				if since, fell := o.downSince(&p.Spec, e); fell && serves(e, o.family) && !o.drained(&p.Spec, e) {
+				if since, fell := o.downSince(&p.Spec, e); fell && o.wants(&p.Spec, e) && !o.drained(&p.Spec, e) {
 					newest = max(newest, since)
 				}
 			}
@@ -373,6 +380,18 @@ func (o *oracle) eval(s *policy.Steering, path string) map[endpoint]float64 {
 
 	return o.inner(s, path)
 }
+
+// fromResort returns the distribution of a last resort. While the oracle looks for a client's own endpoints, it replaces
+// them with anyResort.
+func (o *oracle) fromResort(d map[endpoint]float64) map[endpoint]float64 {
+	if o.findsOwn && len(d) > 0 {
+		return map[endpoint]float64{anyResort: totalShare(d)}
+	}
+	return d
+}
+
+// anyResort stands for the endpoints of a last resort.
+var anyResort endpoint
 
 // bare returns a tree with its templates expanded and its last resorts removed.
 func (o *oracle) bare(s policy.Steering) policy.Steering {
@@ -424,7 +443,7 @@ func (o *oracle) inner(s *policy.Steering, path string) map[endpoint]float64 {
 		}
 	}
 
-	if o.level <= 2 && available < max(1, s.MinAvailable) {
+	if o.level <= 2 && o.only == nil && available < max(1, s.MinAvailable) {
 		return nil
 	}
 
@@ -540,9 +559,9 @@ func (o *oracle) pool(s *policy.Steering) map[endpoint]float64 {
 		return nil
 	}
 
-	panics := o.panics(p, func(e *policy.Endpoint) bool { return serves(e, o.family) })
+	panics := o.panics(p, func(e *policy.Endpoint) bool { return o.wants(p, e) })
 	var list []*policy.Endpoint
-	for _, e := range o.usable(p, func(e *policy.Endpoint) bool { return serves(e, o.family) }) {
+	for _, e := range o.usable(p, func(e *policy.Endpoint) bool { return o.wants(p, e) }) {
 		if o.regions == nil || o.regions[o.region(p, e)] {
 			list = append(list, e)
 		}
@@ -589,6 +608,70 @@ func scaledUp(d map[endpoint]float64) map[endpoint]float64 {
 
 // oracleAnswer returns the distribution of the best level that has one, and that level.
 func oracleAnswer(w *world, svc *policy.Service, f policy.AnswerKind, orders map[string][]uint8) (map[endpoint]float64, int) {
+	if f == policy.IPv6 && svc.Families == "" {
+		return oracleFollowing(w, svc, orders)
+	}
+	return oracleAmong(w, svc, f, orders, nil)
+}
+
+// oracleFollowing is oracleAnswer for the AAAA answers of a service without the setting families.
+func oracleFollowing(w *world, svc *policy.Service, orders map[string][]uint8) (map[endpoint]float64, int) {
+	o := &oracle{s: w.s, domains: w.domains, svc: svc, family: policy.IPv6, level: 6, orders: orders, findsOwn: true}
+	find := func(at endpoint) (*policy.Pool, *policy.Endpoint) {
+		p := &w.s.Pools.Ref(at.pool).Spec
+		return p, &p.Endpoints[slices.IndexFunc(p.Endpoints, func(e policy.Endpoint) bool { return e.Name == at.name })]
+	}
+	works := func(d map[endpoint]float64, level int) bool {
+		down := func(at endpoint) bool { return o.status(find(at)) == policy.Down }
+		return level < 4 || (level == 4 && !slices.ContainsFunc(slices.Collect(maps.Keys(d)), down))
+	}
+	inIPv6Pool := func(at endpoint) bool {
+		p, _ := find(at)
+		return !slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return serves(&e, policy.IPv4) })
+	}
+
+	v4, level4 := oracleAmong(w, svc, policy.IPv4, orders, nil)
+	alone, level6 := oracleAmong(w, svc, policy.IPv6, orders, nil)
+	if len(v4) == 0 || (level4 >= 4 && level6 < 4) {
+		return alone, level6
+	}
+
+	only, failed := map[endpoint]bool{}, false
+	for at := range alone {
+		only[at] = inIPv6Pool(at)
+	}
+	for at := range v4 {
+		only[at] = true
+		p, picked := find(at)
+		for i := range p.Endpoints {
+			e := &p.Endpoints[i]
+			if serves(e, policy.IPv6) && (!o.drained(p, e) || o.drained(p, picked)) && (weightOf(e.Weight) > 0 || weightOf(picked.Weight) == 0) {
+				failed = failed || o.status(p, e) == policy.Down
+				if !serves(e, policy.IPv4) {
+					only[endpoint{p.Name, e.Name}] = true
+				}
+			}
+		}
+	}
+
+	there, level := oracleAmong(w, svc, policy.IPv6, orders, only)
+	if len(there) > 0 && level <= max(level4, 3) && (works(there, level) || level == 5) {
+		return there, level
+	}
+
+	own := o.eval(&svc.Steer, "")
+	ownsIPv6Pool := own[anyResort] == 0 && slices.ContainsFunc(slices.Collect(maps.Keys(own)), inIPv6Pool)
+	switch {
+	case ownsIPv6Pool, works(v4, level4) && (failed || len(there) > 0):
+		return alone, level6
+	case len(there) == 0:
+		return nil, 7
+	}
+	return there, level
+}
+
+// oracleAmong is like oracleAnswer, but no family follows the other. If only is not nil, just those endpoints may serve.
+func oracleAmong(w *world, svc *policy.Service, f policy.AnswerKind, orders map[string][]uint8, only map[endpoint]bool) (map[endpoint]float64, int) {
 	s := w.s
 	of := map[policy.AnswerKind]bool{}
 	for name := range s.PoolsOf(svc) {
@@ -607,13 +690,13 @@ func oracleAnswer(w *world, svc *policy.Service, f policy.AnswerKind, orders map
 	for level := 1; level <= 6; level++ {
 		withheld := false
 		run := func(f policy.AnswerKind, regions map[string]bool) map[endpoint]float64 {
-			o := &oracle{s: s, domains: w.domains, svc: svc, family: f, level: level, regions: regions, orders: orders}
+			o := &oracle{s: s, domains: w.domains, svc: svc, family: f, level: level, regions: regions, only: only, orders: orders}
 			d := o.eval(&svc.Steer, "")
 			withheld = o.withheld
 			return d
 		}
 
-		if svc.Families != "independent" && of[policy.IPv4] && of[policy.IPv6] {
+		if svc.Families == policy.FamiliesTogether && of[policy.IPv4] && of[policy.IPv6] {
 			both := map[string]bool{}
 			count := map[string][2]bool{}
 			for name := range s.PoolsOf(svc) {
@@ -653,7 +736,7 @@ func oracleAnswer(w *world, svc *policy.Service, f policy.AnswerKind, orders map
 // drawWorld draws a random state with one service.
 func drawWorld(t *rapid.T) (*world, *policy.Service) {
 	w := newWorld()
-	families := rapid.SampledFrom([][]string{{"4"}, {"6"}, {"4", "6", "46"}, {"4", "46", "46"}, {"cname", "4"}, {"46+MX", "46", "4+MX+TXT"}, {"+HTTPS", "4", "6+HTTPS"}, {"46+TXT"}, {"+MX", "+SRV"}}).Draw(t, "families")
+	families := rapid.SampledFrom([][]string{{"4"}, {"6"}, {"4", "6", "46"}, {"4", "46", "46"}, {"cname", "4"}, {"cname", "4", "6", "46"}, {"46+MX", "46", "4+MX+TXT"}, {"+HTTPS", "4", "6+HTTPS"}, {"46+TXT"}, {"+MX", "+SRV"}}).Draw(t, "families")
 	statuses := rapid.SampledFrom([][]string{{"up"}, {"down"}, {"unknown"}, {"up", "down", "unknown"}, {"up", "up", "down"}}).Draw(t, "statuses")
 	drains := rapid.SampledFrom([]int{0, 0, 1, 3}).Draw(t, "drains")
 	names := []string{"p", "q", "r", "s"}[:rapid.IntRange(1, 4).Draw(t, "pools")]
@@ -712,7 +795,7 @@ func drawWorld(t *rapid.T) (*world, *policy.Service) {
 	}
 
 	svc := &policy.Service{Name: dnszone.MustName("www.example.com"), Steer: drawSteering(t, names, []string{"one", "two"}, 3)}
-	svc.Families = rapid.SampledFrom([]string{"", "independent"}).Draw(t, "families option")
+	svc.Families = rapid.SampledFrom([]string{"", policy.FamiliesTogether, policy.FamiliesIndependent}).Draw(t, "families option")
 	return w, svc
 }
 
@@ -875,8 +958,12 @@ func TestAgainstOracle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w, svc := drawWorld(t)
 		tree := w.treeOf(t, svc)
-		tree.LegacyIPv6 = true // ipv6_test.go covers the other mode
-		tree.PerFamily = true  // as in the oracle; TestOneFormForAllFamilies covers the other mode
+		tree.families = svc.Families            // as from feature.IPv4First
+		tree.LegacyIPv6 = true                  // ipv6_test.go covers the other mode
+		tree.PerFamily = true                   // as in the oracle; TestOneFormForAllFamilies covers the other mode
+		if tree.aliases && svc.Families == "" { // no level lets IPv6 follow IPv4 in that mode
+			svc.Families, tree.families = policy.FamiliesTogether, policy.FamiliesTogether
+		}
 
 		orders, at := drawOrders(t, w.s, svc)
 		if len(orders) != len(tree.Ordered) {
@@ -885,7 +972,7 @@ func TestAgainstOracle(t *testing.T) {
 
 		for f := range policy.AnswerKinds {
 			want, level := oracleAnswer(w, svc, f, at)
-			r := tree.Evaluate(f, Class{Orders: orders}, svc.Families != "independent", nil)
+			r := tree.Evaluate(f, Class{Orders: orders}, nil)
 			ids := map[string]float64{}
 			for e, p := range want {
 				ids[e.pool+"/"+e.name] = p
@@ -908,7 +995,7 @@ func checkInvariants(t *rapid.T, tree *Tree, f policy.AnswerKind, r Result) {
 		}
 	}
 
-	always := alwaysAnswers(tree.Root)
+	always := alwaysAnswers(tree.Root) && !(f == policy.IPv6 && tree.FollowsIPv4())
 	if exists != (len(r.Picks) > 0) && always {
 		t.Fatalf("%s: %d picks, though endpoints that have it exist: %v", f, len(r.Picks), exists)
 	}

@@ -41,7 +41,7 @@ func (t *Tree) Sheds(s *policy.State) bool {
 // AddOverflows divides the shares in s.Sheds among the classes, and stores the result in their Overflows. It replaces
 // [Tree.Shed] from feature.Shedding, and uses neither loads nor the classes' weights. If the tree has moves, call it for
 // the tree of each band.
-func (t *Tree) AddOverflows(s *policy.State, classes []WeightedClass, k policy.AnswerKind, together bool) {
+func (t *Tree) AddOverflows(s *policy.State, classes []WeightedClass, k policy.AnswerKind) {
 	if !t.Sheds(s) {
 		return
 	}
@@ -62,7 +62,7 @@ func (t *Tree) AddOverflows(s *policy.State, classes []WeightedClass, k policy.A
 
 	routes := make([]route, len(classes))
 	for i := range classes {
-		routes[i] = t.route(classes[i].Orders, k, together)
+		routes[i] = t.route(classes[i].Orders, k)
 	}
 
 	for _, id := range slices.Sorted(maps.Keys(shedding)) {
@@ -88,9 +88,9 @@ func (t *Tree) AddOverflows(s *policy.State, classes []WeightedClass, k policy.A
 
 // Alternatives returns the pools that a class would use if the given pools shed it, and those after them if they were
 // full. served is false if the class does not use the given pools.
-func (t *Tree) Alternatives(orders [][]uint8, k policy.AnswerKind, together bool, from []string) (pools []string, served bool) {
-	for _, band := range t.AppendBands(nil, k, Class{Orders: orders}, together) {
-		r := route{band.Tree, orders, k, together, sharesByPool(band.Result)}
+func (t *Tree) Alternatives(orders [][]uint8, k policy.AnswerKind, from []string) (pools []string, served bool) {
+	for _, band := range t.AppendBands(nil, k, Class{Orders: orders}) {
+		r := route{band.Tree, orders, k, sharesByPool(band.Result)}
 		if sumOf(r.home, from) <= negligible {
 			continue
 		}
@@ -107,16 +107,15 @@ func (t *Tree) Alternatives(orders [][]uint8, k policy.AnswerKind, together bool
 
 // A route finds out where one class goes when it skips some pools.
 type route struct {
-	tree     *Tree
-	orders   [][]uint8
-	kind     policy.AnswerKind
-	together bool
-	home     map[string]float64 // its distribution by pool when it skips none
+	tree   *Tree
+	orders [][]uint8
+	kind   policy.AnswerKind
+	home   map[string]float64 // its distribution by pool when it skips none
 }
 
 // route returns the route of the client class that ranks branches by orders.
-func (t *Tree) route(orders [][]uint8, k policy.AnswerKind, together bool) route {
-	return route{t, orders, k, together, sharesByPool(t.Evaluate(k, Class{Orders: orders}, together, nil))}
+func (t *Tree) route(orders [][]uint8, k policy.AnswerKind) route {
+	return route{t, orders, k, sharesByPool(t.Evaluate(k, Class{Orders: orders}, nil))}
 }
 
 // alternatives returns the pools that the class uses if it skips those in from, and then those too, until none is left.
@@ -138,7 +137,7 @@ func (r *route) without(skip []string) (c Class, gains map[string]float64) {
 		c.Shed[name] = 1
 	}
 
-	gains = sharesByPool(r.tree.Evaluate(r.kind, c, r.together, nil))
+	gains = sharesByPool(r.tree.Evaluate(r.kind, c, nil))
 	if sumOf(gains, skip) > negligible {
 		return c, nil
 	}

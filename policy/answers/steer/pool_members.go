@@ -151,6 +151,7 @@ type Pool struct {
 	legacyIPv6           bool // the state is below feature.DeadIPv6
 	legacyHints          bool // the state is below feature.LiveHints
 	legacyAliases        bool // the state is below feature.AliasDrains
+	legacyFamilies       bool // the state is below feature.IPv4First
 	Members              []Member
 	Answers              []Answers     // each member's records, in the same order
 	Place                geo.Candidate // weighted centroid of its members' regions
@@ -239,6 +240,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 	p.legacyIPv6 = s.Feature < feature.DeadIPv6
 	p.legacyHints = s.Feature < feature.LiveHints
 	p.legacyAliases = s.Feature < feature.AliasDrains
+	p.legacyFamilies = s.Feature < feature.IPv4First
 
 	var center centroid
 	forces := s.ActiveControls(inputs.Service)
@@ -403,7 +405,7 @@ func (p *Pool) Equal(q *Pool) bool {
 		p.Unconfirmed == q.Unconfirmed && p.Refuses == q.Refuses && p.onlyPrimary == q.onlyPrimary &&
 		p.legacyRates == q.legacyRates && p.legacyMoves == q.legacyMoves && p.legacyRamps == q.legacyRamps &&
 		p.legacyIPv6 == q.legacyIPv6 && p.legacyHints == q.legacyHints && p.legacyAliases == q.legacyAliases &&
-		*p.Pressure == *q.Pressure && slices.EqualFunc(p.Members, q.Members, sameMember) &&
+		p.legacyFamilies == q.legacyFamilies && *p.Pressure == *q.Pressure && slices.EqualFunc(p.Members, q.Members, sameMember) &&
 		slices.EqualFunc(p.Answers, q.Answers, Answers.equal)
 }
 

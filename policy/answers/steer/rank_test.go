@@ -46,7 +46,7 @@ func TestPenaltyComesBeforeFailure(t *testing.T) {
 		},
 		"it ends a panic": {panics("a up", "b down", "c down"), policy.Service{Steer: pool("us").Steering}, "us/a 1/2, us/b 1/2"},
 	} {
-		if got := shares(c.w.treeOf(t, &c.svc).Evaluate(policy.IPv4, Class{}, true, nil)); !approxEqual(got, parseShares(t, c.want)) {
+		if got := shares(c.w.treeOf(t, &c.svc).Evaluate(policy.IPv4, Class{}, nil)); !approxEqual(got, parseShares(t, c.want)) {
 			t.Errorf("%s: %q, want %q", name, formatShares(got), c.want)
 		}
 	}
@@ -55,7 +55,7 @@ func TestPenaltyComesBeforeFailure(t *testing.T) {
 func TestLastResortWithOneFamilyBeatsDeadRegionWithBoth(t *testing.T) {
 	w := newWorld().pool("us", "us", 0, "a down 46").pool("sorry", "eu", 0, "a up")
 	tree := w.treeOf(t, &policy.Service{Steer: pool("us").Steering, LastResort: &policy.LastResort{Steering: pool("sorry").Steering}})
-	if got := shares(tree.Evaluate(policy.IPv4, Class{}, true, nil)); !approxEqual(got, parseShares(t, "sorry/a")) {
+	if got := shares(tree.Evaluate(policy.IPv4, Class{}, nil)); !approxEqual(got, parseShares(t, "sorry/a")) {
 		t.Errorf("A gets %q", formatShares(got))
 	}
 }

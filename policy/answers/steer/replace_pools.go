@@ -13,7 +13,10 @@ func (t *Tree) WithPools(pools []*Pool) *Tree {
 
 // copyWith is like WithPools, but the copy has no moves.
 func (t *Tree) copyWith(pools []*Pool) *Tree {
-	c := &Tree{Pools: pools, Ordered: slices.Clone(t.Ordered), leaves: slices.Clone(t.leaves), LegacyIPv6: t.LegacyIPv6}
+	c := &Tree{
+		Pools: pools, Ordered: slices.Clone(t.Ordered), leaves: slices.Clone(t.leaves),
+		LegacyIPv6: t.LegacyIPv6, families: t.families, sticky: t.sticky,
+	}
 	c.Root = c.copyNode(t, t.Root)
 	c.summarizeMembers()
 	return c

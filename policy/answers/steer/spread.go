@@ -123,12 +123,12 @@ func (n *Node) appendRelapsed(c Chase) Chase {
 
 // spreadFor returns the IDs of the members over which the clients of a class are spread, or nil. A spread takes only the
 // clients that would otherwise get some of its members, or a last resort that serves failed ones.
-func (t *Tree) spreadFor(k policy.AnswerKind, class Class, together bool) (ids map[string]bool) {
+func (t *Tree) spreadFor(k policy.AnswerKind, class Class) (ids map[string]bool) {
 	if !slices.ContainsFunc(t.chases, Chase.Spreads) {
 		return nil
 	}
 
-	usual := t.evaluateKind(k, class, together, nil)
+	usual := t.evaluateKind(k, class, nil)
 	failed := usual.Tier == LastResort && !hasResort(usual.Shares) && !t.overridesResort(k)
 	if usual.Tier >= LastResort && !failed {
 		return nil

@@ -46,7 +46,7 @@ func TestSpread(t *testing.T) {
 		"no data":                     {of("down spread", "down spread", "up"), resort(policy.LastResort{Mode: policy.ResortNoData}), ""},
 		"island mode":                 {island, all, "p/a"},
 	} {
-		r := c.w.treeOf(t, c.service).Evaluate(v4, Class{}, true, nil)
+		r := c.w.treeOf(t, c.service).Evaluate(v4, Class{}, nil)
 		if got := shares(r); !approxEqual(got, parseShares(t, c.want)) {
 			t.Errorf("%s: got %s, want %s", name, formatShares(got), c.want)
 		}

@@ -63,9 +63,13 @@ type Tree struct {
 	// while A queries get working endpoints, and an alias does not give its region IPv6.
 	LegacyIPv6 bool
 
+	families string // as in policy.Service, with the default of a level below feature.IPv4First filled in
+	sticky   bool
+
 	aliases, fallbacks bool    // some member is an alias; some has a Fallback, or a drain that gives way
 	addresses          [2]bool // by family: some member other than an alias has it
 	failedIPv6         bool    // some member works only over IPv4, though it has both families
+	unevenFamilies     bool    // some member is an alias, or serves only one address family
 	donors             bool    // some member is a Galera donor
 
 	avoids    bool               // clients avoid some member because of its failure rate
@@ -108,7 +112,7 @@ func Build(s *policy.Service, level int, pools func(name string) *Pool, template
 		return &Tree{Root: &Node{Kind: policy.BranchFailover, Min: 1, ordered: -1}}, nil
 	}
 
-	t := &Tree{}
+	t := &Tree{families: s.Families, sticky: s.Sticky != nil}
 	b := builder{t, pools, templates}
 	root, err := b.node(&s.Steer, "", 1)
 	if err != nil {
@@ -120,6 +124,10 @@ func Build(s *policy.Service, level int, pools func(name string) *Pool, template
 		if root.Resort, err = b.resort(s.LastResortAt(level), "", 1); err != nil {
 			return nil, err
 		}
+	}
+
+	if t.families == "" && slices.ContainsFunc(t.Pools, func(p *Pool) bool { return p.legacyFamilies }) {
+		t.families = policy.FamiliesTogether
 	}
 
 	t.summarizeMembers()
@@ -143,6 +151,7 @@ func (t *Tree) summarizeMembers() {
 			t.aliases = t.aliases || m.Alias
 			t.fallbacks = t.fallbacks || m.Fallback != NoFallback || m.GivesWay
 			t.failedIPv6 = t.failedIPv6 || m.addresses.ipv6 != addressWorks
+			t.unevenFamilies = t.unevenFamilies || m.Alias || m.Has[policy.IPv4] != m.servesIPv6()
 			t.donors = t.donors || m.donor
 			relapses = relapses || m.relapse != noRelapse
 			t.avoids = t.avoids || m.Failures.Avoided

@@ -73,7 +73,7 @@ func (m *Model) Sides(svc *policy.Service) (list []Side) {
 		}
 
 		ungroup(tree)
-		list = append(list, Side{Tree: tree, Inside: inside, Together: spec.FamiliesTogether(), Clients: anyClients(tree)})
+		list = append(list, Side{Tree: tree, Inside: inside, Clients: anyClients(tree)})
 	}
 	return list
 }

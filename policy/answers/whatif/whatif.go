@@ -17,10 +17,9 @@ import (
 
 // A Side is the steering of a service's outside or inside, with its clients.
 type Side struct {
-	Tree     *steer.Tree
-	Inside   bool
-	Together bool // the service keeps IPv4 and IPv6 in the same regions
-	Clients  []Clients
+	Tree    *steer.Tree
+	Inside  bool
+	Clients []Clients
 }
 
 // Clients are those that prefer the branches of a tree in the same order.
@@ -52,7 +51,7 @@ func (s Side) Answers(yield func(Answer) bool) {
 
 // Answer returns what some clients get for one kind of query.
 func (s Side) Answer(c *Clients, k policy.AnswerKind) Answer {
-	return Answer{Clients: c, Inside: s.Inside, Kind: k, Result: s.Tree.Evaluate(k, c.Class, s.Together, nil)}
+	return Answer{Clients: c, Inside: s.Inside, Kind: k, Result: s.Tree.Evaluate(k, c.Class, nil)}
 }
 
 // A Match selects members of pools by their index.

@@ -145,7 +145,7 @@ const (
 	SafeDefaults    = 21 // confirm, maxFailureRate, lastResort and ttl have new defaults
 	LiveTransfers   = 21 // every transfer follows failovers and drains
 	IPv4First       = 21 // IPv6 moves no IPv4 client, unless a service sets families
-	ProvenAddresses = 21 // a further address is served only once it has passed a probe
+	ProvenAddresses = 21 // a further address is served only once it has passed a probe, and a new service waits for its first choice
 	Unsteered       = 21 // no edit leaves an ordinary address record at a service's name
 	HashedNames     = 21 // a zone that is newly signed gets NSEC3
 	NarrowGrants    = 21 // a new TSIG grant without types leaves out NS, SOA and DS

@@ -88,7 +88,11 @@ func addressFindings(pool *policy.Pool, e *policy.Endpoint, all []policy.Address
 
 	if unverified != nil {
 		f := newFinding(AddressUnverified, policy.EndpointID(pool.Name, e.Name))
-		f.Text = "the address " + unverified[0].Address.String() + " of server " + wording.ServerName(pool.Name, e) + " is served unchecked, because " + unverified[0].Cause
+		state := " is served unchecked, because "
+		if unverified[0].Withheld {
+			state = " is unverified: "
+		}
+		f.Text = "the address " + unverified[0].Address.String() + " of server " + wording.ServerName(pool.Name, e) + state + unverified[0].Cause
 		list = append(list, AddressFinding{f, unverified})
 	}
 	return list

@@ -364,7 +364,7 @@ var kinds = []Kind{
 	},
 	{
 		Code: AddressUnverified, Severity: policy.SeverityNote, State: StateUp,
-		Singular: "is served unchecked", Plural: "are served unchecked",
+		Singular: "is unverified", Plural: "are unverified",
 		Next:      "Let the probes through, or remove an address that does not work",
 		Command:   healthCommand,
 		Manual:    "/docs/traffic/health#several-addresses",

@@ -28,9 +28,9 @@ func (tx *txn) notePassed(id string) {
 	}
 }
 
-// keepDeadAddresses keeps a pool's dead addresses down when an edit gives them another monitor, endpoint or position.
-// They would otherwise count as never having passed, and be served again.
-func (tx *txn) keepDeadAddresses(before *policy.State) {
+// keepAddressVerdicts keeps a pool's dead addresses down when an edit gives them another monitor, endpoint or position.
+// They would otherwise count as never having passed. So would the working ones, which it keeps in the answers.
+func (tx *txn) keepAddressVerdicts(before *policy.State) {
 	if tx.Feature < feature.Addresses || tx.isRestore {
 		return
 	}
@@ -53,6 +53,64 @@ func (tx *txn) keepDeadAddresses(before *policy.State) {
 				tx.Verdicts.Set(id, policy.Verdict{Check: id, Status: policy.Down, Since: v.Since, Ballots: v.Ballots, Ramp: v.Ramp})
 			}
 			tx.notePassed(id)
+		}
+
+		if tx.Feature >= feature.ProvenAddresses {
+			tx.keepProvenAddresses(before, &was.Spec, &is.Spec)
+		}
+	}
+}
+
+// keepProvenAddresses records in the new checks of a pool's addresses what let those be served before an edit.
+func (tx *txn) keepProvenAddresses(before *policy.State, was, is *policy.Pool) {
+	added := slices.DeleteFunc(tx.AddressCheckIDs(is), tx.Verdicts.Has)
+	if len(added) == 0 {
+		return
+	}
+
+	passed, unrouted := provenAddresses(before, was)
+	for _, id := range added {
+		switch _, address := policy.SplitCheckID(id); {
+		case passed[address]:
+			tx.notePassed(id)
+		case unrouted[address]:
+			tx.Verdicts.Set(id, policy.Verdict{Check: id, Ramp: 100, Unrouted: true})
+		}
+	}
+}
+
+// provenAddresses returns the addresses of a pool that have passed their probes, and those that no vantage can reach.
+func provenAddresses(s *policy.State, pool *policy.Pool) (passed, unrouted map[netip.Addr]bool) {
+	passed, unrouted = map[netip.Addr]bool{}, map[netip.Addr]bool{}
+	for _, id := range s.AddressCheckIDs(pool) {
+		_, address := policy.SplitCheckID(id)
+		v, _ := s.Verdicts.Get(id)
+		passed[address] = passed[address] || v.FamilyPassed(address)
+		unrouted[address] = unrouted[address] || v.Unrouted
+	}
+
+	for i := range pool.Endpoints {
+		e := &pool.Endpoints[i]
+		if only := e.Addrs(); len(only) == 1 && s.Health(pool, e, nil).Status == policy.Up {
+			passed[only[0]] = true
+		}
+		for _, h := range s.AddressHealth(pool, e, nil) {
+			if h.Withheld { // it has passed only some of its monitors
+				passed[h.Address] = false
+			}
+		}
+	}
+	return passed, unrouted
+}
+
+// excuseUnjudgedAddresses keeps the addresses without a verdict in the answers when feature.ProvenAddresses begins, until
+// the leader has seen whether the vantages have a route to them.
+func (tx *txn) excuseUnjudgedAddresses() {
+	for _, o := range tx.Pools.Refs {
+		for _, id := range tx.AddressCheckIDs(&o.Spec) {
+			if !tx.Verdicts.Has(id) {
+				tx.Verdicts.Set(id, policy.Verdict{Check: id, Ramp: 100, Unrouted: true})
+			}
 		}
 	}
 }

@@ -55,6 +55,65 @@ func TestVerdictsOnAddresses(t *testing.T) {
 	mustList(t, "with a target", keys(cl.s.Verdicts), "us/a@web")
 }
 
+// servedAddresses returns the addresses of the pool us that are not withheld.
+func (cl *testCluster) servedAddresses() (list []string) {
+	pool := &cl.s.Pools.Ref("us").Spec
+	for _, a := range cl.s.AddressHealth(pool, &pool.Endpoints[0], nil) {
+		if !a.Withheld {
+			list = append(list, a.Address.String())
+		}
+	}
+	return list
+}
+
+func TestFurtherAddressesAcrossUpgradeAndEdits(t *testing.T) {
+	cl := startCluster(t).withLevel(feature.ProvenAddresses - 1)
+	record := func(host string, status policy.Status) {
+		cl.accept(RecordVerdicts{Edges: []policy.VerdictChange{{Check: "us/a@web#" + host, Status: status, Ramp: 100}}})
+	}
+
+	cl.accept(PutConfig{Config: withAddresses(1, 2, 3, 4)})
+	record("192.0.2.1", policy.Up)
+	record("192.0.2.2", policy.Up)
+	record("192.0.2.3", policy.Down)
+	mustList(t, "below the level", cl.servedAddresses(), "192.0.2.1", "192.0.2.2", "192.0.2.3", "192.0.2.4")
+
+	cl.withLevel(feature.ProvenAddresses)
+	mustList(t, "after the upgrade", cl.servedAddresses(), "192.0.2.1", "192.0.2.2", "192.0.2.4")
+
+	cl.accept(PutConfig{Config: withAddresses(1, 2, 3, 4, 5)})
+	mustList(t, "with a new address", cl.servedAddresses(), "192.0.2.1", "192.0.2.2", "192.0.2.4")
+	record("192.0.2.5", policy.Up)
+
+	edited := withAddresses(2, 1, 3, 4, 5)
+	other := edited.Monitors[0]
+	other.Name, other.Rise = "other", 7
+	edited.Monitors, edited.Pools[0].Monitor = append(edited.Monitors, other), other.Name
+	cl.accept(PutConfig{Config: edited})
+	mustList(t, "with another order and monitor", cl.servedAddresses(), "192.0.2.2", "192.0.2.1", "192.0.2.4", "192.0.2.5")
+}
+
+func TestLastIPv4AddressIsServedUnproven(t *testing.T) {
+	c := withAddresses(1, 2)
+	e := &c.Pools[0].Endpoints[0]
+	e.Addresses = append([]netip.Addr{netip.MustParseAddr("2001:db8::1"), netip.MustParseAddr("2001:db8::2")}, e.Addresses...)
+
+	cl := startCluster(t).withLevel(feature.ProvenAddresses)
+	cl.accept(PutConfig{Config: c})
+	for _, step := range []struct {
+		host   string
+		status policy.Status
+		want   string
+	}{
+		{"192.0.2.1", policy.Down, "192.0.2.2"},
+		{"192.0.2.2", policy.Down, "192.0.2.1"},
+		{"192.0.2.2", policy.Up, "192.0.2.2"},
+	} {
+		cl.accept(RecordVerdicts{Edges: []policy.VerdictChange{{Check: "us/a@web#" + step.host, Status: step.status, Ramp: 100}}})
+		mustList(t, fmt.Sprint(step.host, " is ", step.status), cl.servedAddresses(), "2001:db8::1", step.want)
+	}
+}
+
 func TestSharedFurtherAddressIsSlowedAndNotRefused(t *testing.T) {
 	c := config("us")
 	c.Monitors[0].Interval, c.Monitors[0].Timeout = units.Duration(time.Second), 0

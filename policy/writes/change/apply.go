@@ -207,7 +207,7 @@ func (tx *txn) applyChecked(b Body) error {
 	tx.markNewPools(before)
 	tx.followVerdicts(before)
 	tx.followSources(before)
-	tx.keepDeadAddresses(before)
+	tx.keepAddressVerdicts(before)
 	tx.dropFormerAddresses(before)
 	tx.dropOrphanRegistrants(before)
 	tx.followServerControls(before)

@@ -52,6 +52,9 @@ func (b RaiseFeature) apply(tx *txn) error {
 	if tx.Feature < feature.Grants && b.Level >= feature.Grants && grantUsedSecrets(tx.State) {
 		tx.bumpRevision()
 	}
+	if tx.Feature < feature.ProvenAddresses && b.Level >= feature.ProvenAddresses {
+		tx.excuseUnjudgedAddresses()
+	}
 	if b.Level > tx.Feature {
 		tx.Feature = b.Level
 	}

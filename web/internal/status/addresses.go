@@ -21,6 +21,10 @@ func (v *survey) addressProblems() (list []problem) {
 	}
 
 	if p, addresses := v.addressProblem(assess.AddressUnverified); addresses != nil {
+		if slices.ContainsFunc(addresses, func(a policy.AddressStatus) bool { return !a.Withheld }) {
+			p.Summary += ", and served unchecked"
+		}
+
 		list = append(list, p)
 	}
 	return list

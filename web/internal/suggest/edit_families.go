@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // families says which address families a region has, and whether a hostname may give it others at any time.
@@ -55,7 +56,8 @@ func passedOver(s *policy.State, svc *policy.Service) (list []string) {
 	return distinct(list)
 }
 
-// keepFamilies keeps a region's new or lost address family from moving the clients of the other family.
+// keepFamilies keeps a region's new or lost address family from moving the clients of the other family, where the
+// service's setting allows that.
 func (ed *editor) keepFamilies() {
 	var separated, lone []string
 	for _, id := range ed.affectedServices() {
@@ -65,10 +67,14 @@ func (ed *editor) keepFamilies() {
 
 		old, svc := &ed.State.Services.Ref(id).Spec, ed.service(id)
 		ed.checkLostFamily(old, svc)
+		if svc.Families == "" && ed.State.Feature >= feature.IPv4First {
+			continue
+		}
+
 		if _, had := familiesOf(ed.State, old); !had.ipv6 && hasIPv6InOneRegion(ed.next, svc) {
 			lone = append(lone, id)
 		}
-		if svc.Families == "independent" {
+		if svc.Families == policy.FamiliesIndependent {
 			continue
 		}
 
@@ -81,8 +87,8 @@ func (ed *editor) keepFamilies() {
 		case svc.Families != "":
 			ed.needForce("%s has families: together, so clients would avoid %s, which lacks IPv4 or IPv6; "+
 				"set families: independent on the service", id, brief(is))
-		default:
-			svc.Families = "independent"
+		default: // below feature.IPv4First
+			svc.Families = policy.FamiliesIndependent
 			ed.put("service", svc)
 			separated = append(separated, id)
 		}

@@ -161,7 +161,7 @@ func TestEdit(t *testing.T) {
 		{line: "addServer www syd=192.0.2.9", want: "{name:www-syd,region:syd,monitor:web|{pool:www-eu},{pool:www-syd}|iata:SYD"},
 		{line: "addServer api eu=192.0.2.3", drain: "pool/www-eu", want: "nearest:[{pool:api-us},{pool:api-eu}]|escapes"},
 		{line: "addServer api spare=192.0.2.9 failover", want: "failover:[{pool:api-us},{pool:api-spare}]"},
-		{line: "addServer www eu=2001:db8::3+192.0.2.3", want: "addresses:[192.0.2.3,2001:db8::3]|families:independent|only one region has IPv6"},
+		{line: "addServer www eu=2001:db8::3+192.0.2.3", want: "addresses:[192.0.2.3,2001:db8::3]|!families|!only one region"},
 		{line: "addServer www eu=2001:db8::3 us=2001:db8::1", want: "!families|!only one region"},
 		{line: "addServer www us=192.0.2.9", document: sharing, want: "also changes shop.example.com"},
 		{line: "addServer www eu=10.0.0.1 pool=www-eu", document: twoSided, want: "to pool www-eu"},

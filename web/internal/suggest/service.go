@@ -200,10 +200,10 @@ func (b *builder) addObjects(name, apex dnszone.Name, m monitor.Monitor, sites [
 		svc.Steer.Nearest = branches
 	}
 
-	// By default, regions with both families would take all clients from the others. A hostname can gain or lose a family.
+	// Below feature.IPv4First, regions with both families take all clients from the others. A hostname can gain or lose one.
 	dualStack := len(slices.DeleteFunc(slices.Clone(sites), (*site).lacksFamily))
-	if (dualStack > 0 && dualStack < len(sites)) || (flattens && len(sites) > 1) {
-		svc.Families = "independent"
+	if b.State.Feature < feature.IPv4First && ((dualStack > 0 && dualStack < len(sites)) || (flattens && len(sites) > 1)) {
+		svc.Families = policy.FamiliesIndependent
 	}
 
 	// In other zones, the change itself is refused.

@@ -77,7 +77,7 @@ func (b *SuggestedBatch) Probe(ctx context.Context, w io.Writer, participle, adv
 		return err
 	}
 
-	for i := range trial.Checks { // a mistyped further address would be served unchecked
+	for i := range trial.Checks { // a mistyped further address would never be served
 		if c := &trial.Checks[i]; c.Result == policy.TrialFailed && policy.IsAddressCheck(c.Check) && !c.AlreadyDown {
 			c.Blocking, trial.Ok = true, false
 		}

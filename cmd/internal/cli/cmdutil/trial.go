@@ -26,7 +26,7 @@ func PrintTrial(w io.Writer, trial *api.Trial) {
 			if c.AlreadyDown {
 				note = "; it is down already"
 			} else if policy.IsAddressCheck(c.Check) {
-				note = "; an address that has never passed is served whenever the first is"
+				note = "; a further address is served only once it has passed"
 			}
 		}
 

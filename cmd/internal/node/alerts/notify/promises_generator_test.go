@@ -163,7 +163,7 @@ func (g *generator) service() object {
 		g.sometimes(3, svc, "lastResort", g.lastResort())
 	}
 
-	g.sometimes(3, svc, "families", "independent")
+	g.sometimes(2, svc, "families", oneOf(g, "together", "independent"))
 	if g.oneIn(6) {
 		svc["sticky"] = oneOf[any](g, "client", object{"ipv4": 24, "ipv6": 48})
 	} else if !g.hostnames {

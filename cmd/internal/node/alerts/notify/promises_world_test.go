@@ -178,7 +178,7 @@ func (w world) stopIPv6(pool string) (world, map[string]int) {
 // settle records the verdicts on one probe of every check. Under an exclusive monitor only the first endpoint passes, and a
 // database has it as its primary.
 func (w world) settle() world {
-	checks, report := w.state.Checks(), health.VantageReport{Vantage: "n"}
+	checks, report := w.state.AllChecks(), health.VantageReport{Vantage: "n"}
 	for _, c := range checks {
 		first := strings.HasSuffix(c.Endpoint, "/a")
 		o := policy.Opinion{Key: c.Key, Status: policy.Up}

@@ -35,8 +35,8 @@ const options: Spec[] = [
     key: 'families',
     label: 'IPv4 and IPv6',
     type: 'choice',
-    hint: 'Steer together',
-    options: { independent: 'Steer independently' },
+    hint: 'IPv6 follows IPv4',
+    options: { together: 'Prefer regions with both', independent: 'Steer independently' },
   },
   lastResort,
   {
