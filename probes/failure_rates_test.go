@@ -193,7 +193,7 @@ func (b *brownout) share(of string) (sum float64) {
 }
 
 func (b *brownout) evaluate() []steer.Pick {
-	tree, _ := steer.Build(&b.service, func(name string) *steer.Pool {
+	tree, _ := steer.Build(&b.service, b.state.Feature, func(name string) *steer.Pool {
 		spec := &b.state.Pools.Ref(name).Spec
 		var answers []steer.Answers
 		for i := range spec.Endpoints {
