@@ -305,16 +305,18 @@ func (s Sticky) MarshalJSON() ([]byte, error) {
 	return json.Marshal(long(s))
 }
 
-// SteeredNames indexes the names that the cluster steers and their servers, for probes that follow redirects. A nil
-// SteeredNames has no names.
+// SteeredNames indexes the names that the cluster steers and their servers, for probes that follow redirects or
+// look up a hostname. A nil SteeredNames has no names.
 type SteeredNames struct {
 	Pools map[string][]string `json:"pools"` // by service name, including wildcards
 	Hosts map[string][]string `json:"hosts"` // the addresses and hostnames in each of those pools
+
+	FindsLoops bool `json:"findsLoops,omitempty"` // from feature.Unsteered, when all vantages do
 }
 
 // SteeredNames builds the index of all services.
 func (s *State) SteeredNames() *SteeredNames {
-	x := &SteeredNames{Pools: map[string][]string{}, Hosts: map[string][]string{}}
+	x := &SteeredNames{Pools: map[string][]string{}, Hosts: map[string][]string{}, FindsLoops: s.Feature >= feature.Unsteered}
 	for _, o := range s.Services.Refs {
 		pools := slices.Compact(slices.Sorted(s.PoolsOf(&o.Spec)))
 		for _, name := range o.Spec.Owners() {
@@ -348,20 +350,46 @@ func (p *Pool) hosts() []string {
 
 // Lookup reports whether a service steers host, and if so, whether it can return the server that check probes.
 func (x *SteeredNames) Lookup(host string, check *Check) (steered, serves bool) {
-	name, err := dnszone.ParseName(host)
-	if x == nil || err != nil {
-		return false, false
-	}
-
-	pools, steered := x.Pools[name.String()]
-	for !steered && name.Labels() > 1 {
-		name = name.Parent()
-		pools, steered = x.Pools["*."+name.String()]
-	}
-
+	pools, steered, _ := x.find(host)
 	own, _, _ := strings.Cut(check.ID, "/")
 	if t := check.Monitor.Target; t != nil && t.Address.IsValid() {
 		own = "" // the check probes another server than its endpoint
 	}
 	return steered, slices.ContainsFunc(pools, func(pool string) bool { return pool == own || slices.Contains(x.Hosts[pool], check.Host) })
+}
+
+// find returns the pools of the service with a name, or else of the nearest wildcard above it.
+func (x *SteeredNames) find(host string) (pools []string, steered, exact bool) {
+	name, err := dnszone.ParseName(host)
+	if x == nil || err != nil {
+		return nil, false, false
+	}
+
+	pools, exact = x.Pools[name.String()]
+	for steered = exact; !steered && name.Labels() > 1; {
+		name = name.Parent()
+		pools, steered = x.Pools["*."+name.String()]
+	}
+	return pools, steered, exact
+}
+
+// Loop returns the first name in a hostname's chain whose service has that hostname as a server, or "". The chain has the
+// hostname, the targets of its CNAME records, and then its addresses.
+//
+// A name below a wildcard may have ordinary records, so it counts only if it leads to a server of that service.
+func (x *SteeredNames) Loop(chain []string) string {
+	if x == nil || !x.FindsLoops {
+		return ""
+	}
+
+	for i, name := range chain {
+		pools, _, exact := x.find(name)
+		has := func(host string) bool {
+			return slices.ContainsFunc(pools, func(pool string) bool { return slices.Contains(x.Hosts[pool], host) })
+		}
+		if has(chain[0]) && (exact || (i+1 < len(chain) && has(chain[i+1]))) {
+			return name
+		}
+	}
+	return ""
 }

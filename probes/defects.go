@@ -35,13 +35,15 @@ type Lookups interface {
 	// Outcome returns an error if the resolvers gave no current answer for host. expired reports whether its last known
 	// addresses were used beyond their TTL.
 	Outcome(host string) (expired bool, err error)
+	// Aliases returns the targets of the CNAME records from host, which has been looked up, in order.
+	Aliases(ctx context.Context, host string) []string
 }
 
 // lookupTimeout limits the lookup that precedes a probe.
 const lookupTimeout = 4 * time.Second
 
 // lookUpAhead resolves the check's host before the probe's timeout begins, so that a slow resolver takes no time from the
-// server. It returns how long that took.
+// server, and looks for a loop. It returns how long that took.
 func (t *Target) lookUpAhead(ctx context.Context) time.Duration {
 	if _, err := netip.ParseAddr(t.pinned(t.Check.Host)); err == nil || t.lookups == nil {
 		return 0
@@ -53,6 +55,7 @@ func (t *Target) lookUpAhead(ctx context.Context) time.Duration {
 	start := time.Now()
 	resolved, _ := t.Resolver.LookupNetIP(ctx, "ip", t.Check.Host) // the probe meets the same error
 	t.Trace.resolved = new(addrList(resolved))
+	t.loop = t.findLoop(ctx, resolved)
 	return time.Since(start)
 }
 

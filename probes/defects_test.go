@@ -1,6 +1,7 @@
 package probes
 
 import (
+	"context"
 	"encoding/pem"
 	"errors"
 	"net"
@@ -28,9 +29,12 @@ func probeScheduled(t *testing.T, p *Prober) policy.Sample {
 type fakeLookups struct {
 	expired bool
 	err     error
+	aliases []string
 }
 
 func (l fakeLookups) Outcome(string) (bool, error) { return l.expired, l.err }
+
+func (l fakeLookups) Aliases(context.Context, string) []string { return l.aliases }
 
 func (fakeLookups) Resolver() *net.Resolver {
 	return (&fakeResolver{lookups: map[string]int{}, table: map[string][][]netip.Addr{"lb.test.": {parseAddrs("127.0.0.1")}}}).resolver()

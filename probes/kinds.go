@@ -1,6 +1,7 @@
 package probes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -47,7 +48,7 @@ func newKind(probe func(context.Context, *Target) error) Kind {
 
 		start := time.Now()
 		t.useRoutableAddress()
-		err := t.loadTrust(t.Check.Monitor.Trust())
+		err := cmp.Or(t.loop, t.loadTrust(t.Check.Monitor.Trust()))
 		if err == nil {
 			err = catchPanic(func() error { return probe(ctx, &t) })
 		}

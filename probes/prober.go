@@ -44,7 +44,7 @@ type Config struct {
 	OnSample func(check string, s policy.Sample, before, after policy.Opinion)
 	// Address is the vantage's own IP address. The error of a probe that leaves from another one names that.
 	Address netip.Addr
-	// Steered returns the names that the cluster steers. It is called only when a redirect leads to another host. Nil: none.
+	// Steered returns the names that the cluster steers. Only probes of hostnames and redirects call it. Nil: none.
 	Steered func() *policy.SteeredNames
 	// Lookups returns the name lookups for one probe, in place of Resolver. If it is nil, every failed lookup counts
 	// against the target.

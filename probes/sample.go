@@ -91,9 +91,9 @@ func (p *Prober) newTarget(check policy.Check, trace *Trace) *Target {
 	return t
 }
 
-// applyInvert swaps success and failure if the monitor is inverted.
+// applyInvert swaps success and failure if the monitor is inverted. A loop fails either way.
 func applyInvert(s policy.Sample, m *monitor.Monitor) policy.Sample {
-	if m.Invert && !s.Refused {
+	if m.Invert && !s.Refused && !foundLoop(&s) {
 		s.OK = !s.OK
 		s.Cause = monitor.CauseNone
 		s.Detail = 0

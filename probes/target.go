@@ -37,6 +37,7 @@ type Target struct {
 
 	prober     *Prober             // holds the findings of other probes; may be nil
 	lookups    Lookups             // behind Resolver; may be nil
+	loop       error               // the host leads back to its own service, so the probe is not made
 	longCall   bool                // the request may take far longer than a probe; see watchPeer
 	caSecret   string              // the secret that Roots came from, if any
 	clientCert *tls.Certificate    // nil: none

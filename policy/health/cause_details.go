@@ -54,8 +54,14 @@ var contentReasons = map[uint16]string{
 	GrantMissing:    "the monitor's user lacks " + monitor.ReplicationGrant,
 }
 
+// DNSLoop is the detail of monitor.CauseDNS if the hostname leads back to its own service.
+const DNSLoop = 1
+
 // CauseText is like [monitor.Cause.Text], but gives the exact reason if the vantage sent it.
 func CauseText(c monitor.Cause, detail uint16) string {
+	if c == monitor.CauseDNS && detail == DNSLoop {
+		return "CNAME loop: the hostname leads back to its own service"
+	}
 	if c == monitor.CauseContent && contentReasons[detail] != "" {
 		return contentReasons[detail]
 	}

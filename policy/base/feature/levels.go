@@ -146,7 +146,7 @@ const (
 	LiveTransfers   = 21 // every transfer follows failovers and drains
 	IPv4First       = 21 // IPv6 moves no IPv4 client, unless a service sets families
 	ProvenAddresses = 21 // a further address is served only once it has passed a probe, and a new service waits for its first choice
-	Unsteered       = 21 // no edit leaves an ordinary address record at a service's name
+	Unsteered       = 21 // a service with only IPv4 takes the place of AAAA records, and a probe fails on a CNAME loop
 	HashedNames     = 21 // a zone that is newly signed gets NSEC3
 	NarrowGrants    = 21 // a new TSIG grant without types leaves out NS, SOA and DS
 	UserAgents      = 21 // HTTP monitors can set the User-Agent

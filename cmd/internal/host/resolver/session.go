@@ -1,6 +1,7 @@
 package resolver
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"strings"
@@ -78,4 +79,48 @@ func (s *Session) Outcome(host string) (expired bool, err error) {
 	}
 
 	return expired, fmt.Errorf("no resolver (%s) has an answer for %s", s.forwarder.serverList(), host)
+}
+
+// maxLinks is the most CNAME records that Aliases asks for one by one.
+const maxLinks = 8
+
+// Aliases returns the targets of the CNAME records that the session's lookup of host has met, in order, in lower case and
+// without the final dot. Resolvers fail at a loop without showing it, so if they work but fail at host, Aliases asks
+// them for each record.
+func (s *Session) Aliases(ctx context.Context, host string) (targets []string) {
+	name := dns.CanonicalName(host)
+
+	s.mu.Lock()
+	a := s.results[dns.Question{Name: name, Qtype: dns.TypeA, Qclass: dns.ClassINET}].answer
+	s.mu.Unlock()
+
+	if a == nil {
+		return nil
+	}
+
+	records, failed := a.records, a.rcode == dns.RcodeServerFailure
+	for seen := map[string]bool{}; !seen[name]; {
+		seen[name] = true
+		if failed && len(targets) < maxLinks {
+			if m, err := s.forwarder.Query(ctx, name, dns.TypeCNAME); err == nil {
+				records = m.Answer
+			}
+		}
+
+		if name = aliasOf(records, name); name == "" {
+			break
+		}
+		targets = append(targets, strings.TrimSuffix(name, "."))
+	}
+	return targets
+}
+
+// aliasOf returns the canonical target of a name's CNAME record among some records, or "".
+func aliasOf(records []dns.RR, name string) string {
+	for _, rr := range records {
+		if alias, ok := rr.(*dns.CNAME); ok && dns.CanonicalName(alias.Hdr.Name) == name {
+			return dns.CanonicalName(alias.Target)
+		}
+	}
+	return ""
 }

@@ -92,7 +92,7 @@ type Assignment struct {
 	Failures bool `json:"failures,omitempty"`
 	Lookups  bool `json:"lookups,omitempty"`
 
-	Steered *policy.SteeredNames `json:"steered,omitempty"` // only if a check follows redirects
+	Steered *policy.SteeredNames `json:"steered,omitempty"` // only if a check has a hostname, or follows redirects
 
 	// Outage holds the checks of a simulated outage.
 	Outage []policy.Check `json:"outage,omitempty"`

@@ -47,6 +47,9 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, req rpc.Ass
 	if list.AddressSum != 0 {
 		digest += fmt.Sprintf("-%x", list.AddressSum)
 	}
+	if s.Feature >= feature.Unsteered { // the level is part of the assignment, and no node of that release is left
+		digest += fmt.Sprintf("-level%d", s.Feature)
+	}
 	outage := as.Vantage.Reports.Outage(s, list)
 	if outage != nil {
 		digest += outage.Digest
@@ -64,7 +67,7 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, req rpc.Ass
 			a.Nodes[i].Feature = feature.Latest
 		}
 	}
-	if slices.ContainsFunc(a.Checks, vantage.FollowsRedirects) {
+	if slices.ContainsFunc(a.Checks, vantage.NeedsSteeredNames) {
 		a.Steered = as.Vantage.SteeredIn(s)
 	}
 
