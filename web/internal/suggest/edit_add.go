@@ -16,7 +16,7 @@ import (
 // addServers adds the outline's servers to each of its services.
 func (ed *editor) addServers() string {
 	ed.in.Servers = ed.outline.Servers
-	sites := ed.groupServers("")
+	sites := ed.groupServers("", "")
 	if len(ed.problems) > 0 {
 		return ""
 	}
@@ -288,10 +288,8 @@ func (ed *editor) fitHostname(pool string, e *policy.Endpoint, peers []policy.En
 		svc := ed.service(id)
 		for _, name := range svc.Owners() {
 			flatten = flatten || svc.Answers > 1 || ed.State.Zones.Has(name.Key())
-			if name == e.Hostname {
-				ed.problems.Add("", "%s is the service itself; give the server's own address", name)
-			}
 		}
+		ed.checkLoop(svc, e.Hostname)
 	}
 
 	if flatten {

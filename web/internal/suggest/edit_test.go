@@ -233,6 +233,8 @@ func TestEditRefusals(t *testing.T) {
 		{"addServer ww us=192.0.2.9", "", "there is no service"},
 		{"addServer www eu=192.0.2.1", "", "already, in region us"},
 		{"addServer www us=www.example.com", "", "the service itself"},
+		{"addServer www us=example.com", "", "would make a loop"},
+		{"replaceServer old=192.0.2.1 new=example.com", "", "would make a loop"},
 		{"addServer www spare=192.0.2.9", "", "existing region (eu, us)"},
 		{"addServer www syd=192.0.2.9", geo, "which clients it is for"},
 		{"addServer www syd=192.0.2.9", templated, "template t"},

@@ -49,8 +49,9 @@ func parseAddress(text string) (netip.Addr, bool) {
 	return a, err == nil && a.Zone() == "" && !a.IsUnspecified() && !a.IsMulticast()
 }
 
-// groupServers returns the outline's servers by region, in the order given.
-func (b *builder) groupServers(service dnszone.Name) (sites []*site) {
+// groupServers returns the outline's servers by region, in the order given. For a new service, it gets the name and the host
+// of the health check, either of which would be a loop as a server.
+func (b *builder) groupServers(service, checked dnszone.Name) (sites []*site) {
 	if n := len(b.in.Servers); n == 0 || n > maxServers {
 		b.problems.Add("/servers", "give 1 to %d servers, not %d", maxServers, n)
 		return nil
@@ -65,6 +66,10 @@ func (b *builder) groupServers(service dnszone.Name) (sites []*site) {
 			b.problems.Add(at+"/address", "%v", err)
 		case e.Hostname != "" && e.Hostname == service:
 			b.problems.Add(at+"/address", "%s is the service itself; give the server's own address", service)
+		case e.Hostname != "" && e.Hostname == checked:
+			b.problems.Add(at+"/address", "%s", checkedHostLoop(checked))
+		case e.Hostname != "" && leadsTo(b.State, e.Hostname, service):
+			b.problems.Add(at+"/address", "%s", aliasLoop(e.Hostname, service.String()))
 		case len(e.Addresses) > 0 && b.State.Feature < feature.Addresses:
 			b.warn("of the server %s, only %s is probed until the cluster is at feature level %d; see meridian cluster status",
 				addressOf(&e), e.Addresses[0], feature.Addresses)

@@ -63,7 +63,7 @@ func Service(c Cluster, in api.ServiceOutline) (*ServiceSuggestion, error) {
 			"write the name that clients use, as in https://www.example.com/healthz")
 	}
 
-	sites := b.groupServers(name)
+	sites := b.groupServers(name, host)
 	b.placeSites(sites)
 	if err := b.err(); err != nil {
 		return nil, err
