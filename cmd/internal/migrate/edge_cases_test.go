@@ -3,6 +3,7 @@ package migrate
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -157,6 +158,24 @@ func TestPowerDNSDetails(t *testing.T) {
 }
 
 // Each $TTL applies from its line onward.
+func TestStaticAAAABesideIPv4ServiceIsLeftOut(t *testing.T) {
+	r, err := Gdnsd(writeFiles(t, map[string]string{
+		"config":            "plugins => { multifo => { v4 => [ 192.0.2.1 ], v6 => [ 2001:db8::1 ] } }\n",
+		"zones/example.com": "$TTL 60\n" + apexRecords + "www DYNA multifo!v4\nwww AAAA 2001:db8::7\nsix DYNA multifo!v6\nsix A 192.0.2.7\n",
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	z := r.Zones[0]
+	if z.Owner(dnszone.MustName("www.example.com")) != nil || z.Owner(dnszone.MustName("six.example.com")) == nil {
+		t.Error("want only the AAAA record left out")
+	}
+	if !slices.ContainsFunc(r.Notes, func(n Note) bool { return n.Left && strings.Contains(n.Message, "2001:db8::7") }) {
+		t.Errorf("the notes do not name the address: %v", r.Notes)
+	}
+}
+
 func TestGdnsdTTLs(t *testing.T) {
 	r, err := Gdnsd(writeFiles(t, map[string]string{
 		"config":            "options => { zones_default_ttl => 100 }\nplugins => { multifo => { www => [ 192.0.2.1 ] } }\n",

@@ -1,7 +1,9 @@
 package migrate
 
 import (
+	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
@@ -69,12 +71,43 @@ func (b *builder) cnameConflict(n dnszone.Name) string {
 	return ""
 }
 
+// dropUnsteered deletes and notes the AAAA records at the names of a service with only IPv4, which apply would refuse.
+func (b *builder) dropUnsteered(s pendingService, pools []policy.Pool) {
+	if !answers(pools, policy.IPv4) || answers(pools, policy.IPv6) {
+		return
+	}
+
+	for _, n := range s.spec.Owners() {
+		for _, z := range b.zones {
+			o := z.Owner(n)
+			if o == nil || o.Find(dnszone.TypeAAAA) == nil {
+				continue
+			}
+
+			var addresses []string
+			for _, data := range o.Find(dnszone.TypeAAAA).Data {
+				a, _ := netip.AddrFromSlice(data)
+				addresses = append(addresses, a.String())
+			}
+
+			_ = z.Set(n, dnszone.RRset{Type: dnszone.TypeAAAA}) // the zone has the name
+			b.noteSkipped(s.at, "%s: its static AAAA records (%s) are left out, because their clients would never fail over; "+
+				"to keep IPv6, add each address to its server in the service", n, strings.Join(addresses, ", "))
+		}
+	}
+}
+
+// answers reports whether any endpoint of some pools can have an answer of kind k.
+func answers(pools []policy.Pool, k policy.AnswerKind) bool {
+	has := func(e policy.Endpoint) bool { return e.Has(k) || (e.Flattens() && k.IsAddress()) }
+	return slices.ContainsFunc(pools, func(p policy.Pool) bool { return slices.ContainsFunc(p.Endpoints, has) })
+}
+
 // noteStaticRecords reports the zones' records that apply refuses beside a service with the given pools.
 func (b *builder) noteStaticRecords(s pendingService, pools []policy.Pool) {
 	types := []uint16{dnszone.TypeCNAME}
 	for k := range policy.AnswerKinds {
-		answers := func(e policy.Endpoint) bool { return e.Has(k) || (e.Flattens() && k.IsAddress()) }
-		if slices.ContainsFunc(pools, func(p policy.Pool) bool { return slices.ContainsFunc(p.Endpoints, answers) }) {
+		if answers(pools, k) {
 			types = append(types, k.Type())
 		}
 	}

@@ -330,6 +330,7 @@ func (b *builder) validateService(s pendingService, owners map[dnszone.Name]bool
 		return false
 	}
 
+	b.dropUnsteered(s, trial.Pools)
 	b.noteStaticRecords(s, trial.Pools)
 	return true
 }
