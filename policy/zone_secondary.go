@@ -271,9 +271,7 @@ func (s *State) VisibleRRsets(svc *Service, z *dnszone.Zone, name dnszone.Name, 
 
 	return slices.DeleteFunc(slices.Clone(sets), func(set dnszone.RRset) bool {
 		kind, steerable := AnswerKindOf(set.Type)
-		return set.Type == dnszone.TypeCNAME || s.AnyEndpoint(svc, func(e *Endpoint) bool {
-			return (below && e.IsCNAME()) || (steerable && (e.Has(kind) || (e.Flattens() && kind.IsAddress())))
-		})
+		return set.Type == dnszone.TypeCNAME || (steerable && s.Displaces(svc, kind)) || (below && s.AnyEndpoint(svc, (*Endpoint).IsCNAME))
 	})
 }
 

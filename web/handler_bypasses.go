@@ -45,3 +45,11 @@ func (b *bypassCache) of(state *policy.State, v policy.Control) []string {
 	}
 	return b.found.At(state, v.Selection())
 }
+
+// unsteeredWarnings describes the ordinary address records whose clients a control cannot move away.
+func unsteeredWarnings(state *policy.State, v policy.Control) []string {
+	if !v.Removes() {
+		return nil
+	}
+	return assess.UnsteeredOf(state).At(state, v.Selection())
+}

@@ -75,3 +75,21 @@ func TestRestoreElsewhereNamesWhatItActivates(t *testing.T) {
 	checkMention(t, r.call("GET", "/status", ""), "meridian drill resume", false)
 	checkMention(t, r.call("GET", "/drill-plans", ""), "schedulesPaused", false)
 }
+
+func TestUnsteeredRecordsAreNamed(t *testing.T) {
+	const text = "do not move the clients of the A records of v6.example.com"
+	r := newStatusRig(t)
+	r.putConfig(`
+pools:
+  - {name: v6-us, region: us-east, endpoints: [{name: a, address: "2001:db8::61"}]}
+  - {name: v6-eu, region: eu-central, endpoints: [{name: a, address: "2001:db8::62"}]}
+services: [{name: v6.example.com, steer: {failover: [{pool: v6-us}, {pool: v6-eu}]}}]`).wantStatus(200)
+	checkMention(t, r.call("GET", "/status", ""), "unsteered", false)
+
+	r.send("PUT", "/zones/example.com/rrsets/v6.example.com/A", `{"ttl":60,"records":["192.0.2.61"]}`).wantStatus(201)
+	checkMention(t, r.call("GET", "/status", ""), text, true)
+	checkMention(t, r.send("POST", "/controls", `{"target":"pool/v6-us","action":"drain","reason":"test"}`).wantStatus(201), text, true)
+	for id := range r.node.State().Controls.All {
+		checkMention(t, r.call("GET", "/controls/"+id+"/verdict", ""), text, true)
+	}
+}

@@ -114,7 +114,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	go func() {
 		recordWarnings <- slices.Concat(
 			s.twinWarnings(state, control), staticWarnings(state, control), secondaryWarnings(state, control.ID),
-			s.bypasses.of(state, control),
+			s.bypasses.of(state, control), unsteeredWarnings(state, control),
 		)
 	}()
 	var overloads []string

@@ -130,6 +130,11 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 		facts.AddLasting("other services may use the same servers")
 	}
 
+	unsteered := unsteeredWarnings(state, v)
+	for _, text := range unsteered {
+		facts.AddLasting(text)
+	}
+
 	if w.State == policy.WindowDrained {
 		s.addDestinations(&facts, assess.Endpoints(state, &v), a.Tail != nil || traffic.query.SkipsAll())
 		if a.Tail != nil && len(a.Outages) == 0 {
@@ -141,7 +146,7 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 	facts.Notes = append(facts.Notes, bypasses...)
 
 	a.Verdict = renderVerdict(tail.Judge(traffic.query, evidence, limit, facts))
-	a.Verdict.Bypasses = bypasses
+	a.Verdict.Bypasses = slices.Concat(bypasses, unsteered)
 	a.Verdict.ServedThrough = twins.InUse[:min(len(twins.InUse), maxVerdictRows)]
 	a.Verdict.Skipped = off.render(state, skipped[:min(len(skipped), maxVerdictRows)], v.ID)
 

@@ -126,6 +126,9 @@ func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Rep
 		At: api.ReportTimes{Decided: clockTime(v.At.Decided), Committed: clockTime(v.At.Committed), Published: clockTime(v.At.Published), Closed: clockTime(v.At.Closed), Restored: clockTime(v.At.Restored),
 			Recovered: clockTime(v.At.Recovered), Ended: clockTime(v.At.Ended), First: clockTime(v.At.First)},
 	}
+	if drill.TargetResult(v) == drill.TargetNotMeasured { // the time may hold for only some clients
+		out.Met = nil
+	}
 
 	for _, n := range v.Nodes {
 		out.Nodes = append(out.Nodes, api.ReportNode{

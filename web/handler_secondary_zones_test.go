@@ -66,18 +66,18 @@ func TestCatalogStatusShowsHeldMembers(t *testing.T) {
 }
 
 func TestAddressRecordsBesideAServiceAreWarnedOf(t *testing.T) {
-	const warning = "the AAAA records of v6.%s stay, and their clients never fail over"
-	const records = "@ 60 SOA ns1 h 1 60 60 600 60\n@ 60 NS ns1\nv6 60 AAAA 2001:db8::1\n"
+	const warning = "the A records of v6.%s stay, and their clients never fail over"
+	const records = "@ 60 SOA ns1 h 1 60 60 600 60\n@ 60 NS ns1\nv6 60 A 192.0.2.1\n"
 
 	r := newLoadedRig(t)
-	r.send("PUT", "/pools/v4", `{"name":"v4","endpoints":[{"name":"a","address":"192.0.2.99"}]}`).wantStatus(201)
+	r.send("PUT", "/pools/v6", `{"name":"v6","endpoints":[{"name":"a","address":"2001:db8::99"}]}`).wantStatus(201)
 	for _, zone := range []string{"example.net", "example.org"} {
 		r.call("PUT", "/zones/"+zone, records, "Content-Type", "text/dns").wantStatus(201)
 	}
 	r.send("PUT", "/secondary-zones/example.org", `{"name":"example.org","primaries":["192.0.2.53"]}`).wantStatus(201)
 
 	for _, zone := range []string{"example.net", "example.org"} {
-		document := `{"services":[{"name":"v6.` + zone + `","steer":{"pool":"v4"}}]}`
+		document := `{"services":[{"name":"v6.` + zone + `","steer":{"pool":"v6"}}]}`
 		r.send("PUT", "/config?merge=true&dryRun=true", document).mentions(fmt.Sprintf(warning, zone))
 		r.send("PUT", "/config?merge=true", document).mentions(fmt.Sprintf(warning, zone))
 	}

@@ -4355,7 +4355,7 @@ components:
     If-Match: {name: If-Match, in: header, description: The revision that the change is based on. It is checked atomically with the write., schema: {type: string}, example: '"17"'}
     If-None-Match: {name: If-None-Match, in: header, description: 'Set to `*` to create the object only if it does not exist.', schema: {type: string}, example: '*'}
     Force: {name: force, in: query, description: 'Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.', schema: {type: boolean, default: false}, example: false}
-    ReplaceRecords: {name: replaceRecords, in: query, description: 'Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone''s scope.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}, example: false}
+    ReplaceRecords: {name: replaceRecords, in: query, description: 'Delete the records that a service answers in place of (a CNAME, the types that its endpoints have, and AAAA if it has IPv4 servers) in the same revision. Needs the zone''s scope.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}, example: false}
     KeepRecords: {name: keepRecords, in: query, description: 'Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone''s scope.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}, example: false}
     Wait:
       name: wait
@@ -4944,7 +4944,7 @@ components:
         document: {$ref: '#/components/schemas/Config'}
         merge: {type: boolean, description: Keep objects that are not in the document.}
         force: {type: boolean, description: 'Allow deleting more than 10 objects or 20% of a kind, whichever is larger.'}
-        replaceRecords: {type: boolean, description: 'Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone''s scope.'}
+        replaceRecords: {type: boolean, description: 'Delete the records that a service answers in place of (a CNAME, the types that its endpoints have, and AAAA if it has IPv4 servers) in the same revision. Needs the zone''s scope.'}
         keepRecords: {type: boolean, description: 'Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone''s scope.'}
       examples: [{"document": {"regions": [{"name": "us-east", "place": {"iata": "IAD"}, "provider": "aws", "azs": ["a", "b"]}]}, "merge": true}]
     ObjectPut:
@@ -4967,7 +4967,7 @@ components:
         place: {$ref: '#/components/schemas/PlaceOverride', x-go-type: '*PlaceOverride'}
         notification: {$ref: '#/components/schemas/Receiver', x-go-type: '*Receiver'}
         force: {type: boolean, description: 'Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.'}
-        replaceRecords: {type: boolean, description: 'Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone''s scope.'}
+        replaceRecords: {type: boolean, description: 'Delete the records that a service answers in place of (a CNAME, the types that its endpoints have, and AAAA if it has IPv4 servers) in the same revision. Needs the zone''s scope.'}
         keepRecords: {type: boolean, description: 'Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone''s scope.'}
       examples: [{"pool": {"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}}]
     EndpointPut:
@@ -4978,7 +4978,7 @@ components:
       properties:
         pool: {type: string, description: The name of the pool., examples: [web-eu]}
         endpoint: {$ref: '#/components/schemas/Endpoint'}
-        replaceRecords: {type: boolean, description: 'Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone''s scope.'}
+        replaceRecords: {type: boolean, description: 'Delete the records that a service answers in place of (a CNAME, the types that its endpoints have, and AAAA if it has IPv4 servers) in the same revision. Needs the zone''s scope.'}
       examples: [{"pool": "web-eu", "endpoint": {"name": "c", "owner": "terraform:eu", "address": "192.0.2.3"}}]
     EndpointRef:
       type: object
@@ -8055,7 +8055,7 @@ components:
         more: {type: integer, description: The number of rows not listed.}
         servedThrough: {type: array, items: {type: string}, description: Up to 200 undrained endpoints that services use and that have a drained address or host name.}
         skipped: {type: array, items: {$ref: '#/components/schemas/SwitchedOff'}, description: 'Up to 200 endpoints that the verdict leaves out, because they are down, show no traffic and are kept out by another drain, or by this one if a node reported at its shutdown that their traffic had left.'}
-        bypasses: {type: array, items: {type: string}, description: 'The parts of `text` about hosts and zones that no longer lead to Meridian, so that the drain does not move their clients. They do not change `result`.'}
+        bypasses: {type: array, items: {type: string}, description: 'The parts of `text` about hosts and zones that no longer lead to Meridian, and about ordinary address records at the name of a service. The drain does not move their clients. Such records keep `result` from being `safe`.'}
         stillAnswering: {type: array, items: {type: string}, description: Up to 200 services that use the target and now answer with one of `servedThrough`.}
       examples: [{"result": "unknown", "text": "traffic not measured", "below": 0.01, "rows": [{"endpoint": "endpoint/web/a", "state": "unknown", "complete": false}]}]
     TrafficRow:
@@ -9775,7 +9775,7 @@ components:
       description: One line of the status, with the next step.
       required: [kind, tone, summary, next, manual]
       properties:
-        kind: {type: string, description: 'About services: `outage`, `panic`, `last-resort`, `cascading`, `bypassed` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `failover-paused`, `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
+        kind: {type: string, description: 'About services: `outage`, `panic`, `last-resort`, `cascading`, `bypassed`, `unsteered` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `failover-paused`, `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
         tone: {$ref: '#/components/schemas/EndpointState', description: The state to draw it with.}
         urgent: {type: boolean, description: 'Users are affected or served elsewhere, or that cannot be ruled out.'}
         advice: {type: boolean, description: It is about the set-up and not about a fault.}

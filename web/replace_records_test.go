@@ -70,10 +70,11 @@ func TestReplaceRecordsDeletesOnlyWhatTheServiceAnswers(t *testing.T) {
 	r.wantRecords("shop", "A 192.0.2.7, MX 10 mx1.example.net.")
 
 	r.commit(`{"editZone":{"zone":"example.com","updates":[{"op":"add","name":"shop.example.com","type":"AAAA","ttl":5,"records":["2001:db8::7"]}]}}`)
-	r.send("PUT", "/services/shop.example.com?replaceRecords=true", shopService).wantStatus(201).mentions("AAAA")
-	r.wantRecords("shop", "MX 10 mx1.example.net., AAAA 2001:db8::7")
+	r.send("PUT", "/pools/v6", `{"name":"v6","endpoints":[{"name":"a","address":"2001:db8::1"}]}`).wantStatus(201)
+	r.send("PUT", "/services/shop.example.com?replaceRecords=true", `{"name":"shop.example.com","steer":{"pool":"v6"}}`).wantStatus(201).mentions("the A records of shop.example.com stay")
+	r.wantRecords("shop", "A 192.0.2.7, MX 10 mx1.example.net.")
 
-	r.send("PUT", "/pools/web-eu?replaceRecords=true", `{"name":"web-eu","region":"eu-central","endpoints":[{"name":"a","addresses":["198.51.100.1","2001:db8::1"]}]}`).wantStatus(200)
+	r.send("PUT", "/pools/v6?replaceRecords=true", `{"name":"v6","endpoints":[{"name":"a","addresses":["198.51.100.1","2001:db8::1"]}]}`).wantStatus(200)
 	r.wantRecords("shop", "MX 10 mx1.example.net.")
 }
 

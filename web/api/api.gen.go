@@ -1733,7 +1733,7 @@ type ConfigPut struct {
 	// Merge Keep objects that are not in the document.
 	Merge bool `json:"merge,omitempty,omitzero"`
 
-	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, the types that its endpoints have, and AAAA if it has IPv4 servers) in the same revision. Needs the zone's scope.
 	ReplaceRecords bool `json:"replaceRecords,omitempty,omitzero"`
 }
 
@@ -3027,7 +3027,7 @@ type DrainVerdict struct {
 	// Below The threshold, as a share from 0 to 1.
 	Below float64 `json:"below"`
 
-	// Bypasses The parts of `text` about hosts and zones that no longer lead to Meridian, so that the drain does not move their clients. They do not change `result`.
+	// Bypasses The parts of `text` about hosts and zones that no longer lead to Meridian, and about ordinary address records at the name of a service. The drain does not move their clients. Such records keep `result` from being `safe`.
 	Bypasses []string `json:"bypasses,omitempty,omitzero"`
 
 	// Floor The rate that passes whatever its share is.
@@ -4057,7 +4057,7 @@ type EndpointPut struct {
 	// Examples: web-eu
 	Pool string `json:"pool"`
 
-	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, the types that its endpoints have, and AAAA if it has IPv4 servers) in the same revision. Needs the zone's scope.
 	ReplaceRecords bool `json:"replaceRecords,omitempty,omitzero"`
 }
 
@@ -6231,7 +6231,7 @@ type ObjectPut struct {
 	// Examples: {"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}
 	Region *Region `json:"region,omitempty,omitzero"`
 
-	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, the types that its endpoints have, and AAAA if it has IPv4 servers) in the same revision. Needs the zone's scope.
 	ReplaceRecords bool `json:"replaceRecords,omitempty,omitzero"`
 
 	// ReviewRule Requires approval for changes to some kinds of object, so that they must go through a draft.
@@ -9694,7 +9694,7 @@ type StatusProblem struct {
 	// Destinations Where the clients went: regions, or `pool NAME`.
 	Destinations []string `json:"destinations,omitempty,omitzero"`
 
-	// Kind About services: `outage`, `panic`, `last-resort`, `cascading`, `bypassed` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `failover-paused`, `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.
+	// Kind About services: `outage`, `panic`, `last-resort`, `cascading`, `bypassed`, `unsteered` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `failover-paused`, `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.
 	//
 	// Examples: down
 	Kind string `json:"kind"`
@@ -11861,7 +11861,7 @@ type PutConfigParams struct {
 	// Force Allow deleting more than 10 objects or 20% of a kind, whichever is larger.
 	Force bool `form:"force,omitempty" json:"force,omitempty,omitzero"`
 
-	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, the types that its endpoints have, and AAAA if it has IPv4 servers) in the same revision. Needs the zone's scope.
 	ReplaceRecords *ReplaceRecords `form:"replaceRecords,omitempty" json:"replaceRecords,omitempty"`
 
 	// KeepRecords Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone's scope.
@@ -12511,7 +12511,7 @@ type PutPoolParams struct {
 	// Force Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.
 	Force Force `form:"force,omitempty" json:"force,omitempty,omitzero"`
 
-	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, the types that its endpoints have, and AAAA if it has IPv4 servers) in the same revision. Needs the zone's scope.
 	ReplaceRecords *ReplaceRecords `form:"replaceRecords,omitempty" json:"replaceRecords,omitempty"`
 
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
@@ -12551,7 +12551,7 @@ type DeletePoolEndpointParams struct {
 
 // PutPoolEndpointParams defines parameters for PutPoolEndpoint.
 type PutPoolEndpointParams struct {
-	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, the types that its endpoints have, and AAAA if it has IPv4 servers) in the same revision. Needs the zone's scope.
 	ReplaceRecords *ReplaceRecords `form:"replaceRecords,omitempty" json:"replaceRecords,omitempty"`
 
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
@@ -13045,7 +13045,7 @@ type PutServiceParams struct {
 	// Force Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.
 	Force Force `form:"force,omitempty" json:"force,omitempty,omitzero"`
 
-	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, the types that its endpoints have, and AAAA if it has IPv4 servers) in the same revision. Needs the zone's scope.
 	ReplaceRecords *ReplaceRecords `form:"replaceRecords,omitempty" json:"replaceRecords,omitempty"`
 
 	// KeepRecords Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone's scope.
@@ -13222,7 +13222,7 @@ type PutTemplateParams struct {
 	// Force Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.
 	Force Force `form:"force,omitempty" json:"force,omitempty,omitzero"`
 
-	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
+	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, the types that its endpoints have, and AAAA if it has IPv4 servers) in the same revision. Needs the zone's scope.
 	ReplaceRecords *ReplaceRecords `form:"replaceRecords,omitempty" json:"replaceRecords,omitempty"`
 
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.

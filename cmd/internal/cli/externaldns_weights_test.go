@@ -185,6 +185,18 @@ func TestWebhookKeepsWeightZeroInReserve(t *testing.T) {
 	us.wantWarnings()
 }
 
+func TestWebhookSteersBothFamiliesInOneStep(t *testing.T) {
+	t.Parallel()
+	k := newKubeCluster(newWebhookFixture(t))
+	k.sync(appRecord("192.0.2.7"), appRecord("2001:db8::7"))
+	k.sync(euRecord("192.0.2.8"))
+	k.wantAnswers("A", "192.0.2.8")
+	k.wantAnswers("AAAA")
+
+	k.sync(euRecord("192.0.2.8"), euRecord("2001:db8::8"))
+	k.wantAnswers("AAAA", "2001:db8::8")
+}
+
 func TestWebhookReserveWithoutRegionKeepsWeights(t *testing.T) {
 	t.Parallel()
 	k := newKubeCluster(newWebhookFixture(t))

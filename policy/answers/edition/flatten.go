@@ -48,7 +48,16 @@ func (e *evaluator) flat(zone dnszone.Name, svc *policy.Service, followHealth bo
 	if e.state.Feature >= feature.Secondaries {
 		sets = e.loadable(svc, sets, followHealth, e.state.Signings.Has(zone.Key()))
 	}
+	if e.hidesIPv6(zone, svc) {
+		sets = append(sets, dnszone.RRset{Type: dnszone.TypeAAAA})
+	}
 	return policy.TransferRRsets{Zone: zone, Sets: sets, Alone: e.state.AnyEndpoint(svc, (*policy.Endpoint).IsCNAME)}
+}
+
+// hidesIPv6 reports whether svc hides a primary's AAAA records from outside clients without having any for them.
+func (e *evaluator) hidesIPv6(zone dnszone.Name, svc *policy.Service) bool {
+	s, outside := e.state, svc.OutsideService()
+	return s.Fetched.Has(zone.Key()) && s.Displaces(outside, policy.IPv6) && !s.Answers(outside, policy.IPv6)
 }
 
 // rrsets returns every record that an outside client without a location may get from svc. Unless followHealth is set,

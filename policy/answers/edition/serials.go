@@ -163,6 +163,15 @@ func (u *updater) updateFlats() {
 		}
 	}
 
+	if u.newState.Feature >= feature.Unsteered { // see hidesIPv6
+		c.all = c.all || u.oldState.Feature < feature.Unsteered
+		for _, key := range u.newState.Fetched.Touched(u.oldState.Fetched) {
+			if u.oldState.Fetched.Has(key) != u.newState.Fetched.Has(key) {
+				c.zones[dnszone.NameOfKey(key)] = true
+			}
+		}
+	}
+
 	for _, id := range c.services {
 		if o := u.oldState.Services.Ref(id); o != nil {
 			for _, name := range o.Spec.Owners() {

@@ -24,7 +24,7 @@ func (s *Snapshot) hideConflicts(prev *Snapshot) {
 		return
 	}
 
-	endpoints := oldState.Pools.Sum() != newState.Pools.Sum() || oldState.Templates.Sum() != newState.Templates.Sum()
+	endpoints := oldState.Pools.Sum() != newState.Pools.Sum() || oldState.Templates.Sum() != newState.Templates.Sum() || oldState.Feature != newState.Feature
 	services := newState.Services.Touched(oldState.Services)
 	h := hider{s, map[string]bool{}}
 	if endpoints || !s.SameZones(prev) {

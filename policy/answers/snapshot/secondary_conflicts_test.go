@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 )
 
 // Records hide and reappear as records, services and endpoints change, and earlier snapshots stay as they were.
@@ -23,7 +24,8 @@ func TestServicesHideThePrimarysRecords(t *testing.T) {
 
 	check := func(s *Snapshot, answered uint16) {
 		for name, set := range s.State.ZoneFor(apex).Sets {
-			want := s.State.Services.Has(name.String()) && (set.Type == answered || set.Type == dnszone.TypeCNAME || answered == dnszone.TypeCNAME)
+			want := s.State.Services.Has(name.String()) && (set.Type == answered || set.Type == dnszone.TypeCNAME || answered == dnszone.TypeCNAME ||
+				(set.Type == dnszone.TypeAAAA && s.State.Feature >= feature.Unsteered))
 			if o, _ := s.zones[apex.Key()].Owners.Get(name.Key()); (o.Find(set.Type) == nil) != want {
 				t.Fatalf("at index %d, type %d of %s: hidden should be %v", s.State.Index, set.Type, name, want)
 			}
@@ -35,6 +37,7 @@ func TestServicesHideThePrimarysRecords(t *testing.T) {
 	for step := range uint64(300) {
 		state = state.Clone()
 		state.Index++
+		state.Feature = feature.Unsteered - int(step/10%2)
 		name, before := names[r.IntN(2)], kind
 		switch n := r.IntN(6); {
 		case n == 0 || step == 0:

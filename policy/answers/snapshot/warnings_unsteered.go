@@ -13,33 +13,32 @@ const maxUnsteered = 10
 
 // UnsteeredWarnings returns, for each secondary zone, warnings of the A or AAAA records that stay beside its services.
 func (s *Snapshot) UnsteeredWarnings() map[dnszone.Name][]string {
-	names := map[dnszone.Name][]dnszone.Name{}
-	for spec := range s.allServices {
-		for _, name := range spec.Owners() {
-			if s.inSecondaryZone(name) {
-				zone := s.State.ZoneFor(name).Name
-				names[zone] = append(names[zone], name)
-			}
+	byZone := map[dnszone.Name][]policy.UnsteeredSet{}
+	for _, set := range s.State.UnsteeredRRsets() {
+		if set.Secondary {
+			byZone[set.Zone] = append(byZone[set.Zone], set)
 		}
 	}
 
 	warnings := map[dnszone.Name][]string{}
-	for zone, list := range names {
-		warnings[zone] = s.unsteeredWarnings(list)
+	for zone, sets := range byZone {
+		warnings[zone] = unsteeredWarnings(sets)
 	}
 	return warnings
 }
 
 // NewUnsteeredWarnings is like UnsteeredWarnings for the names of ordinary zones that have got a service since before.
-// Their records are edited here, so one warning is enough.
 func (s *Snapshot) NewUnsteeredWarnings(before *Snapshot) []string {
-	var names []dnszone.Name
-	for _, name := range changedNames(before.State, s.State) {
-		if !s.inSecondaryZone(name) && !before.Steers(name, dnszone.TypeCNAME) {
-			names = append(names, name)
+	var sets []policy.UnsteeredSet
+	for _, id := range s.State.Services.Touched(before.State.Services) {
+		o, _ := s.State.Services.Get(id)
+		for _, name := range o.Spec.Owners() {
+			if set, ok := s.State.UnsteeredAt(&o.Spec, name); ok && !set.Secondary && !before.Steers(name, dnszone.TypeCNAME) {
+				sets = append(sets, set)
+			}
 		}
 	}
-	return s.unsteeredWarnings(names)
+	return unsteeredWarnings(sets)
 }
 
 // secondaryWarnings warns of the primaries' records that some services hide, and of the addresses that they do not.
@@ -49,57 +48,31 @@ func (s *Snapshot) secondaryWarnings(services iter.Seq[*policy.Service]) []strin
 	}
 
 	var hidden []policy.HiddenSet
-	var names []dnszone.Name
+	var unsteered []policy.UnsteeredSet
 	for spec := range services {
 		hidden = append(hidden, s.State.HiddenBy(spec)...)
 		for _, name := range spec.Owners() {
-			if s.inSecondaryZone(name) {
-				names = append(names, name)
+			if set, ok := s.State.UnsteeredAt(spec, name); ok && set.Secondary {
+				unsteered = append(unsteered, set)
 			}
 		}
 	}
-	return append(s.unsteeredWarnings(names), HiddenWarnings(hidden)...)
+	return append(unsteeredWarnings(unsteered), HiddenWarnings(hidden)...)
 }
 
-func (s *Snapshot) inSecondaryZone(name dnszone.Name) bool {
-	z := s.State.ZoneFor(name)
-	return z != nil && s.State.Fetched.Has(z.Name.Key())
-}
-
-// unsteeredWarnings warns of the names at which a service answers one address family, and ordinary records the other.
-func (s *Snapshot) unsteeredWarnings(names []dnszone.Name) (list []string) {
-	more := 0
-	for _, name := range names {
-		if z := s.State.ZoneFor(name); z == nil || z.Owner(name) == nil {
-			continue
+// unsteeredWarnings describes the first few unsteered record sets.
+func unsteeredWarnings(sets []policy.UnsteeredSet) (list []string) {
+	for _, set := range sets[:min(len(sets), maxUnsteered)] {
+		where := ""
+		if set.Secondary {
+			where = " at the primary"
 		}
 
-		r := s.responderOf(name, nil)
-		if r.svc == nil {
-			continue
-		}
-
-		for _, kinds := range [][2]policy.AnswerKind{{policy.IPv4, policy.IPv6}, {policy.IPv6, policy.IPv4}} {
-			steered, k := kinds[0], kinds[1]
-			if _, answers := r.svc.EitherKind(k.Type()); answers || r.records(k) == nil || !(r.serves(steered) || r.inside().serves(steered)) {
-				continue
-			}
-
-			where := ""
-			if s.inSecondaryZone(name) {
-				where = " at the primary"
-			}
-
-			if len(list) == maxUnsteered {
-				more++
-				continue
-			}
-			list = append(list, fmt.Sprintf("service %s has no %s server, so the %s records of %s stay, and their clients never fail over; "+
-				"give its servers %[2]s addresses, or delete the records%[5]s", r.svc.ID, k, k.TypeName(), name, where))
-		}
+		list = append(list, fmt.Sprintf("service %s has no %s server, so the %s records of %s stay, and their clients never fail over; "+
+			"give its servers %[2]s addresses, or delete the records%[5]s", set.Service, set.Kind, set.Kind.TypeName(), set.Name, where))
 	}
 
-	if more > 0 {
+	if more := len(sets) - maxUnsteered; more > 0 {
 		list = append(list, fmt.Sprintf("%d more names have address records that never fail over", more))
 	}
 	return list

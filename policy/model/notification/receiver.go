@@ -105,6 +105,8 @@ type Route struct {
 //     [allows that](/docs/traffic/drain#when-nothing-else-works).
 //   - service, warning: A host or zone [no longer leads to Meridian](/docs/operate/troubleshooting#clients-bypass-meridian).
 //     The key is `bypass/host/NAME` or `bypass/zone/NAME`.
+//   - service, warning: A service's name has [ordinary address records](/docs/operate/troubleshooting#an-address-record-is-not-steered).
+//     The key is `unsteered/service/NAME`.
 //   - control, critical: A scheduled drain [was refused](/docs/operate/troubleshooting#a-scheduled-drain-was-refused) when
 //     it was due. The key is `refused/control/ID`.
 //   - control, info: A drain starts, is ended or expires.

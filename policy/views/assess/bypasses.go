@@ -75,7 +75,7 @@ func clientNames(s *policy.State, services []string) string {
 	return message.List(append(names, services...), maxBypassNames)
 }
 
-// Bypasses holds the findings of the kind Bypassed in one state.
+// Bypasses holds the findings of the kind Bypassed, or those of the kind Unsteered, in one state.
 type Bypasses []Finding
 
 // At describes the first few of those whose clients should leave some targets when they fail or are drained.
@@ -92,7 +92,7 @@ func (b Bypasses) At(s *policy.State, targets ...policy.Target) (texts []string)
 	}
 
 	if more := len(texts) - maxBypassNames; more > 0 {
-		texts = append(texts[:maxBypassNames], fmt.Sprintf("meridian status lists %d more that lead elsewhere", more))
+		texts = append(texts[:maxBypassNames], fmt.Sprintf("meridian status lists %d more like these", more))
 	}
 	return texts
 }

@@ -105,6 +105,13 @@ var examples = []example{
 	{Bypassed, "zone/example.com", func(d *deployment) {
 		d.state.EntryPoints.Set("zone/example.com", policy.EntryPoint{Elsewhere: "its parent zone does not delegate it"})
 	}},
+	{Unsteered, "service/" + www, func(d *deployment) {
+		z := d.state.ZoneFor(dnszone.MustName(www)).Copy() // no edit can add the record
+		if err := z.Set(dnszone.MustName(www), dnszone.RRset{Type: dnszone.TypeAAAA, TTL: 60, Data: [][]byte{make([]byte, 16)}}); err != nil {
+			d.Fatal(err)
+		}
+		d.state.Zones.Set(z.Name.Key(), z)
+	}},
 	{NameserverMoved, "", func(d *deployment) {
 		d.state.Members.Set("1", policy.Member{Node: "ns1", DNSAddress: "192.0.2.54:53"})
 		d.state.FormerAddresses.Set("192.0.2.53", policy.FormerAddress{Node: "ns1", Kind: policy.FormerAdvertised})

@@ -85,6 +85,9 @@ const (
 	// Bypassed means that a monitor's `host` no longer leads to its service, or a zone with services is no longer
 	// delegated to the nodes. Automatic failovers and drains do not move those clients.
 	Bypassed Code = "bypassed"
+	// Unsteered means that a service's name has ordinary A or AAAA records, because the service has no server of that
+	// address family. Automatic failovers and drains do not move their clients.
+	Unsteered Code = "unsteered"
 	// NameserverMoved means that a nameserver's records have the former address of a node.
 	NameserverMoved Code = "nameserver-moved"
 	// NameserverLocal means that a zone's NS records have a name under `.local` or inside Kubernetes, which other
@@ -387,6 +390,15 @@ var kinds = []Kind{
 		Command:   "meridian service dismiss {name}",
 		Manual:    "/docs/operate/troubleshooting#clients-bypass-meridian",
 		findRisks: findBypasses,
+	},
+	{
+		Code: Unsteered, Severity: policy.SeverityWarning, State: StateUp,
+		NoticeKey: "unsteered", Delay: 5 * time.Second,
+		Singular: "has unsteered clients", Plural: "have unsteered clients",
+		Next:      "Replace the records by giving its servers such addresses, or delete them. To see the servers",
+		Command:   "meridian server list",
+		Manual:    "/docs/operate/troubleshooting#an-address-record-is-not-steered",
+		findRisks: findUnsteered,
 	},
 	{
 		Code: NameserverMoved, Severity: policy.SeverityWarning, State: StateUp,

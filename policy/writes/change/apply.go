@@ -198,6 +198,9 @@ func (tx *txn) applyChecked(b Body) error {
 	if err := tx.checkProbedNames(before); err != nil {
 		return err
 	}
+	if err := tx.checkUnsteered(before); err != nil {
+		return err
+	}
 	if err := tx.checkRecordOverrides(before); err != nil {
 		return err
 	}

@@ -84,7 +84,7 @@ func (b PutObject) apply(tx *txn) error {
 	if err != nil {
 		return err
 	}
-	if err := tx.finishConfig(before, changed, b.Force); err != nil {
+	if err := tx.finishConfig(before, b.Config.Services, changed, b.Force); err != nil {
 		return tx.relativizeProblems(kind, name, err)
 	}
 	if changed == 0 {
@@ -154,7 +154,7 @@ func (b DeleteObject) apply(tx *txn) error {
 	before := tx.Clone()
 	kind.Delete(tx.State, name)
 	tx.IDs.Delete(b.Object)
-	if err := tx.finishConfig(before, 1, b.Force); err != nil {
+	if err := tx.finishConfig(before, nil, 1, b.Force); err != nil {
 		return tx.inUseError(b.Object, err)
 	}
 	if kind.Name == "pool" && !b.Exact {

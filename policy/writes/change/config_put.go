@@ -67,7 +67,7 @@ func (b PutConfig) apply(tx *txn) error {
 		changed++
 	}
 
-	if err := tx.finishConfig(before, changed, b.Force); err != nil {
+	if err := tx.finishConfig(before, b.Config.Services, changed, b.Force); err != nil {
 		if !b.Merge && tx.Feature >= feature.Codes {
 			return ExplainDeletions(err, before, tx.Config())
 		}
@@ -76,15 +76,19 @@ func (b PutConfig) apply(tx *txn) error {
 	return tx.checkEmptied(before, b.Force || b.Exact)
 }
 
-// finishConfig bumps the revision and validates the configuration after a change to it. changed is the number of
-// objects that differ from before. If it is zero, there is no new revision.
-func (tx *txn) finishConfig(before *policy.State, changed int, force bool) error {
+// finishConfig bumps the revision and validates the configuration after a change to it. given holds the services
+// in the change, and changed is the number of objects that differ from before. If that is zero, only the replacement of
+// records makes a new revision.
+func (tx *txn) finishConfig(before *policy.State, given []policy.Service, changed int, force bool) error {
 	if changed == 0 {
 		tx.outcome.Revision = tx.ConfigRevision
-		return nil
+		return tx.replaceUnsteered(before, given)
 	}
 	tx.bumpRevision()
 	if err := tx.validateConfig(before, true, force); err != nil {
+		return err
+	}
+	if err := tx.replaceUnsteered(before, given); err != nil {
 		return err
 	}
 	return tx.keepRecords(before)

@@ -130,7 +130,7 @@ func (tx *txn) replacePool(pool *policy.Pool, at string) error {
 	before := tx.Clone()
 	poolKind.Set(tx.State, pool.Name, pool, tx.nextRevision())
 
-	err := tx.relativizeProblems(poolKind, pool.Name, tx.finishConfig(before, 1, false))
+	err := tx.relativizeProblems(poolKind, pool.Name, tx.finishConfig(before, nil, 1, false))
 	if refusal, ok := errors.AsType[*apierr.Error](err); ok { // relativizeProblems has copied it
 		for i := range refusal.Problems {
 			p := &refusal.Problems[i]

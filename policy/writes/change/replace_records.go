@@ -75,16 +75,11 @@ func (tx *txn) replaceableTypes(s *policy.Service, n dnszone.Name, z *dnszone.Zo
 	}
 
 	for k := range policy.AnswerKinds {
-		if o.Find(k.Type()) != nil && tx.answersKind(s, k) {
+		if o.Find(k.Type()) != nil && tx.Answers(s, k) {
 			types = append(types, k.Type())
 		}
 	}
 	return types
-}
-
-// answersKind reports whether any endpoint of s can have an answer of kind k.
-func (tx *txn) answersKind(s *policy.Service, k policy.AnswerKind) bool {
-	return tx.AnyEndpoint(s, func(e *policy.Endpoint) bool { return e.Has(k) || (e.Flattens() && k.IsAddress()) })
 }
 
 // answersOutside reports whether outside sources can get an answer from s in place of records of a type.
@@ -120,13 +115,13 @@ func (tx *txn) replaceRecords(services []policy.Service) error {
 			types := tx.replaceableTypes(&services[i], n, z)
 			for _, typ := range types {
 				if services[i].Inside != nil && !tx.answersOutside(&services[i], typ) {
-					return apierr.Errorf(apierr.Invalid, `service %s cannot replace the %s records of %s: it answers that type only for your internal networks, so outside clients would lose them; put the records' values in a pool, and use that pool in the service's "steer" section`, services[i].ID(), zonefile.TypeString(typ), n)
+					return insideOnlyError(services[i].ID(), typ, n)
 				}
 				updates[z.Name] = append(updates[z.Name], Update{Op: DeleteRRset, Name: n, Type: typ})
 			}
 
 			for k := policy.IPv4; k <= policy.IPv6 && len(types) > 0; k++ {
-				if z.Owner(n).Find(k.Type()) != nil && !slices.Contains(types, k.Type()) {
+				if z.Owner(n).Find(k.Type()) != nil && !tx.Displaces(&services[i], k) {
 					tx.warnLimited(fmt.Sprintf("service %s has no %s server, so the %s records of %s stay, and their clients never fail over; give its servers %[2]s addresses, or delete the records", services[i].ID(), k, k.TypeName(), n))
 				}
 			}
@@ -134,6 +129,18 @@ func (tx *txn) replaceRecords(services []policy.Service) error {
 	}
 
 	return tx.updateZones(updates)
+}
+
+// insideOnlyError returns the refusal to replace records with a service that outside clients cannot use in their place.
+func insideOnlyError(service string, typ uint16, n dnszone.Name) error {
+	return apierr.Errorf(apierr.Invalid, `service %s cannot replace the %s records of %s: it answers that type only for your internal networks, so outside clients would lose them; put the records' values in a pool, and use that pool in the service's "steer" section`, service, zonefile.TypeString(typ), n)
+}
+
+// recordsInWay returns the problem of records that ReplaceRecords would delete, given the conflict.
+func recordsInWay(pointer string, conflict error) apierr.Problem {
+	p := apierr.Problemf(pointer, "%v; to replace the records with the service in one step, use --replace-records (or ?replaceRecords=true)", conflict)
+	p.Code = message.NeedsReplace
+	return p.WithSentence(message.RecordsInWay, conflict)
 }
 
 // keepRecords writes the answers of the names that are no longer steered into their zones, if the change asks for that.

@@ -44,7 +44,7 @@ func (cache *ValidationCache) Inverse(s *policy.State, revision uint64, force bo
 		slices.Concat(zones.cleared, config, zones.edited),
 	} {
 		batch := Batch{Parts: slices.Concat(zones.created, middle, zones.deleted)}
-		_, out, err := cache.Apply(s, s.Index+1, Change{Body: batch})
+		_, out, err := cache.Apply(s, s.Index+1, Change{Body: batch, Undoes: revision})
 		if err != nil {
 			return Batch{}, err
 		}

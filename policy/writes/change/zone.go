@@ -153,7 +153,7 @@ func (tx *txn) checkServiceConflict(s *policy.Service, n dnszone.Name, z *dnszon
 	}
 
 	for k := range policy.AnswerKinds {
-		if o.Find(k.Type()) != nil && tx.answersKind(s, k) {
+		if o.Find(k.Type()) != nil && tx.Answers(s, k) {
 			return apierr.Errorf(apierr.Conflict, "%s has %s records in zone %s and is also steered by service %s, which has %s endpoints; only one of the two can answer for that name and record type", n, k.TypeName(), z.Name, s.ID(), k)
 		}
 	}
@@ -225,9 +225,7 @@ func (tx *txn) checkServices(services []policy.Service) error {
 				outside := apierr.Problemf(fmt.Sprintf("/services/%d", i), "%s is not in any hosted zone; import its zone first (meridian zone import FILE), or create a new one (meridian zone create ZONE)", n)
 				p.Append(outside.WithSentence(message.OutsideZones, n))
 			} else if err := tx.checkServiceConflict(s, n, z); err != nil && len(tx.replaceableTypes(s, n, z)) > 0 {
-				conflict := apierr.Problemf(fmt.Sprintf("/services/%d", i), "%v; to replace the records with the service in one step, use --replace-records (or ?replaceRecords=true)", err)
-				conflict.Code = message.NeedsReplace
-				p.Append(conflict.WithSentence(message.RecordsInWay, err))
+				p.Append(recordsInWay(fmt.Sprintf("/services/%d", i), err))
 			} else if err != nil {
 				p.Add(fmt.Sprintf("/services/%d", i), "%v", err)
 			}

@@ -64,6 +64,8 @@ func runResult(v *policy.EvacuationReport) Finding {
 		return Finding{policy.CheckFail, "Done, but a check failed: " + v.Checks[broken].Text + "."}
 	case v.Reached == 0:
 		return Finding{"", "Done. The recovery time was not measured, because " + whyUnmeasured(v) + "."}
+	case leftUnsteered(v):
+		return Finding{policy.CheckWarn, "Done, but not for all clients: " + moved + ", except those that use ordinary address records."}
 	}
 
 	f := Finding{policy.CheckOK, "Done: " + moved + "."}

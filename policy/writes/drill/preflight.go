@@ -87,6 +87,10 @@ const (
 	CheckBypass = "bypass"
 	// CheckUnresolved always passes. It says that some of those names could not be looked up.
 	CheckUnresolved = "unresolved"
+	// CheckUnsteered warns if the name of an affected service has
+	// [ordinary address records](/docs/operate/troubleshooting#an-address-record-is-not-steered). The run then cannot
+	// meet its recovery target.
+	CheckUnsteered = "unsteered"
 
 	// CheckDestinations is added to a report if the clients' new place needed the evacuated servers.
 	CheckDestinations = "destinations"

@@ -101,6 +101,8 @@ func targetCase(v *policy.EvacuationReport) junitCase {
 		c.Failure = newJUnitMessage(measured)
 	case result == TargetNotCompleted:
 		c.Failure = newJUnitMessage("the drill did not complete")
+	case leftUnsteered(v):
+		c.Failure = newJUnitMessage("the clients of ordinary address records did not move")
 	default:
 		c.Failure = newJUnitMessage(strings.TrimSuffix("the recovery time was not measured: "+unconfirmedText(v), ": "))
 	}

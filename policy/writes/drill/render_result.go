@@ -8,15 +8,18 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// BypassWarnings returns a sentence about the hosts and zones whose clients a run could not move, if there were any.
+// BypassWarnings returns a sentence about the hosts, zones and records whose clients a run could not move, if there were any.
 func BypassWarnings(checks []policy.DrillCheck) (list []string) {
 	for _, c := range checks {
-		if c.Name == CheckBypass && c.Result != policy.CheckOK {
+		if IsBypass(c.Name) && c.Result != policy.CheckOK {
 			list = append(list, "Warning: "+c.Text+".")
 		}
 	}
 	return list
 }
+
+// IsBypass reports whether the check with a name warns of clients that no run can move.
+func IsBypass(name string) bool { return name == CheckBypass || name == CheckUnsteered }
 
 // foldChecks divides a report's checks into those that it shows, and those of a run that passed.
 func foldChecks(v *policy.EvacuationReport) (shown, passed []policy.DrillCheck) {

@@ -117,6 +117,18 @@ func TestPracticeRunIsMarked(t *testing.T) {
 	}
 }
 
+func TestRunWithUnsteeredClientsMeetsNoTarget(t *testing.T) {
+	r := successfulRun()
+	r.Plan.RTO = units.Duration(time.Minute)
+	r.Checks = append(r.Checks, policy.DrillCheck{Name: CheckUnsteered, Result: policy.CheckWarn, Text: "www has AAAA records"})
+
+	v := Report(&r)
+	if got := TargetResult(&v); got != TargetNotMeasured {
+		t.Errorf("TargetResult = %s, want %s", got, TargetNotMeasured)
+	}
+	checkMarkdown(t, &v, "Done, but not for all clients", "Warning: www has AAAA records.")
+}
+
 func TestReportLeadsWithResultAndCountsFromOutage(t *testing.T) {
 	r := successfulRun()
 	r.Plan.RTO = units.Duration(time.Minute)

@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -22,7 +23,7 @@ func Finished(r *policy.Drill) bool {
 }
 
 // TargetResult compares a report with its recovery target. Only a run that completed, and whose recovery time was
-// measured, can have met it.
+// measured for all clients, can have met it.
 func TargetResult(v *policy.EvacuationReport) string {
 	switch {
 	case v.RTO == 0:
@@ -31,11 +32,16 @@ func TargetResult(v *policy.EvacuationReport) string {
 		return TargetMissed
 	case endedEarly(v):
 		return TargetNotCompleted
-	case v.Met == nil:
+	case v.Met == nil, leftUnsteered(v):
 		return TargetNotMeasured
 	}
 
 	return TargetMet
+}
+
+// leftUnsteered reports whether some clients of a run's services use ordinary address records, and so did not move.
+func leftUnsteered(v *policy.EvacuationReport) bool {
+	return slices.ContainsFunc(v.Checks, func(c policy.DrillCheck) bool { return c.Name == CheckUnsteered })
 }
 
 // RecoveryText rounds a recovery time for reading. It keeps more digits where rounding would put the time on the other

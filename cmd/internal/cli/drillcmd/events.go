@@ -107,10 +107,10 @@ func isHeldUp(st api.DrillStepRun) bool {
 	return (awaitsWindow || st.Stalled) && st.WaitingFor != "" && !strings.HasPrefix(st.WaitingFor, drill.AwaitedCaches)
 }
 
-// printBypasses warns of the hosts and zones whose clients a run cannot move.
+// printBypasses warns of the hosts, zones and records whose clients a run cannot move.
 func printBypasses(out io.Writer, r api.Drill) {
 	for _, c := range r.Checks {
-		if c.Name == drill.CheckBypass && c.Result != policy.CheckOK {
+		if drill.IsBypass(c.Name) && c.Result != policy.CheckOK {
 			fmt.Fprintln(out, "warning:", c.Text)
 		}
 	}

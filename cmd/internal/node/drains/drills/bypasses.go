@@ -10,8 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/writes/drill"
 )
 
-// checkBypasses checks that the clients of a plan's targets still ask the cluster. It returns no check if none of their
-// names has ever led here.
+// checkBypasses checks that the clients of a plan's targets still ask the cluster, and get steered answers. It returns no
+// check if none of their names has ever led here, and none has unsteered records.
 func (env *ClusterEnv) checkBypasses(ctx context.Context, s *policy.State, r *policy.Drill) (list []policy.DrillCheck) {
 	var targets []policy.Target
 	for _, id := range r.Plan.Targets() {
@@ -29,6 +29,10 @@ func (env *ClusterEnv) checkBypasses(ctx context.Context, s *policy.State, r *po
 		list = append(list, policy.DrillCheck{Name: drill.CheckBypass, Result: policy.CheckWarn, Text: strings.Join(texts, "; ")})
 	} else if decided > 0 && undecided == 0 {
 		list = append(list, policy.DrillCheck{Name: drill.CheckBypass, Result: policy.CheckOK, Text: "the hosts and zones that have led to Meridian still do"})
+	}
+
+	if texts := assess.UnsteeredOf(s).At(s, targets...); len(texts) > 0 {
+		list = append(list, policy.DrillCheck{Name: drill.CheckUnsteered, Result: policy.CheckWarn, Text: strings.Join(texts, "; ")})
 	}
 
 	if undecided > 0 {

@@ -25,7 +25,7 @@ func PrependFindings(a *policy.Alarms, assessment *assess.Assessment) {
 	}
 
 	for _, f := range assessment.Detected() {
-		if f.Severity == policy.SeverityCritical && !f.Planned {
+		if (f.Severity == policy.SeverityCritical && !f.Planned) || f.Code == assess.Unsteered {
 			list = append(list, f)
 		}
 	}

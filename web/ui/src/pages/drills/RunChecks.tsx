@@ -34,7 +34,7 @@ export function Bypass({ checks }: Props) {
   if (!text) return null
 
   return (
-    <Alert variant="light" color="yellow" title="Some clients do not ask Meridian">
+    <Alert variant="light" color="yellow" title="Meridian cannot move some clients">
       <Text size="sm">{text}.</Text>
     </Alert>
   )

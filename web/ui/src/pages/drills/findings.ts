@@ -11,9 +11,12 @@ export const isUnchecked = (check: Check) => unchecked.includes(check.name)
 /** Reports whether a check looked, and found nothing wrong. */
 export const hasPassed = (check: Check) => check.result === 'ok' && !isUnchecked(check)
 
-/** Returns the warning about hosts and zones that no longer lead to Meridian, if there is one. */
+/** Returns the warning about clients that no run can move, if there is one. */
 export const bypassOf = (checks: readonly Check[] = []) =>
-  checks.find((c) => c.name === 'bypass' && c.result !== 'ok')?.text
+  checks
+    .filter((c) => ['bypass', 'unsteered'].includes(c.name) && c.result !== 'ok')
+    .map((c) => c.text)
+    .join('; ') || undefined
 
 /** Returns when a run's outage or evacuation began, if it has. */
 export const outageStart = (steps: readonly Schemas['DrillStepRun'][]) =>

@@ -156,7 +156,7 @@ export default function ControlPage() {
         </Alert>
       )}
       {c.verdict?.bypasses?.map((text) => (
-        <Alert key={text} variant="light" color="yellow" title="Some clients do not ask Meridian">
+        <Alert key={text} variant="light" color="yellow" title="Meridian cannot move some clients">
           {text}.
         </Alert>
       ))}
