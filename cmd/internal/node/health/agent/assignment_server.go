@@ -47,9 +47,6 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, req rpc.Ass
 	if list.AddressSum != 0 {
 		digest += fmt.Sprintf("-%x", list.AddressSum)
 	}
-	if s.Feature >= feature.Unsteered { // the level is part of the assignment, and no node of that release is left
-		digest += fmt.Sprintf("-level%d", s.Feature)
-	}
 	outage := as.Vantage.Reports.Outage(s, list)
 	if outage != nil {
 		digest += outage.Digest
