@@ -57,7 +57,7 @@ type Window struct {
 // SecondaryWindow is the part of a TTL window that the listed secondaries hold open.
 type SecondaryWindow struct {
 	Behind   []string  // the zones whose secondaries may not have the version without the addresses yet, sorted
-	Static   []string  // the zones whose secondaries keep the addresses, because they do not follow health, sorted
+	Static   []string  // the zones whose secondaries keep the addresses, sorted; only below feature.LiveTransfers
 	ClosesAt time.Time // when the answers that they no longer give expire; zero if there are none
 	MaxTTL   uint32    // of those answers
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/validate"
 )
 
@@ -30,8 +31,16 @@ type ZoneTransfer struct {
 	Allow        []string       `json:"allow,omitempty"`        // more addresses or networks that may transfer
 	Key          dnszone.Name   `json:"key,omitempty"`          // the TSIG key that requests must be signed with
 	RequireTLS   bool           `json:"requireTLS,omitempty"`   // RFC 9103
-	FollowHealth bool           `json:"followHealth,omitempty"` // failovers and drains change the transferred version
+	FollowHealth bool           `json:"followHealth,omitempty"` // has no effect from feature.LiveTransfers; see FollowsHealth
 	Catalog      dnszone.Name   `json:"catalog,omitempty"`      // a catalog zone that lists Zones (RFC 9432)
+}
+
+// FollowHealthWarning is the warning for a request that sets followHealth to false.
+const FollowHealthWarning = "followHealth: false is ignored from feature level 21, where transfers always follow failovers and drains; remove the setting"
+
+// FollowsHealth reports whether failovers and drains change what secondaries get, at a feature level.
+func (t *ZoneTransfer) FollowsHealth(level int) bool {
+	return level >= feature.LiveTransfers || t.FollowHealth
 }
 
 // Admits reports whether an address may transfer. If no addresses are listed, the key alone decides.
@@ -180,7 +189,7 @@ type ZoneVersion struct {
 	Serial uint32       `json:"serial"` // served in place of the one in the zone's SOA record; it never falls
 
 	Transfers []string `json:"transfers,omitempty"` // the ZoneTransfers that cover the zone, in order
-	Follows   bool     `json:"follows,omitempty"`   // one of them has FollowHealth
+	Follows   bool     `json:"follows,omitempty"`   // failovers and drains change it; always from feature.LiveTransfers
 	Catalog   bool     `json:"catalog,omitempty"`   // it is the catalog zone of Transfers, and is not in State.Zones
 	SignedAt  int64    `json:"signedAt,omitempty"`  // Unix time at which transfers are signed; 0 for an unsigned zone
 }

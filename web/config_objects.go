@@ -150,6 +150,8 @@ func (o objectRoutes) put(c *gin.Context) {
 	}
 
 	r := o.s.awaitPublication(c, out)
+	r.Warnings = append(r.Warnings, document.Warnings(data)...)
+	r.Warnings = append(r.Warnings, staticTransferWarnings(o.s.cfg.Node.State(), &doc)...)
 	if snap, err := o.s.cfg.Node.Snapshot(); err == nil && o.kind.ID == "service" { // no other object's warnings can have changed
 		r.Warnings = append(r.Warnings, withoutRepeats(c, snap.ServiceWarnings(name))...)
 	} else if err == nil && o.kind.ID == "pool" {

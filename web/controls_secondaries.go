@@ -7,44 +7,38 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/edition"
-	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 )
 
-// affectedTransferZones returns the transferred zones that use an endpoint that c removes from answers: those whose
-// secondaries ignore controls, and those with secondaries that Meridian cannot check.
-func affectedTransferZones(s *policy.State, c policy.Control) (ignoring, unlisted []string) {
+// affectedTransferZones returns, by name, the transferred zones that use an endpoint that c removes from answers.
+func affectedTransferZones(s *policy.State, c policy.Control) map[string]*policy.ZoneVersion {
 	if s.Flats.Len() == 0 { // avoids WindowOf, which scans every pool
-		return nil, nil
+		return nil
 	}
 
 	zones := map[string]*policy.ZoneVersion{}
 	for copied := range edition.TransferredNames(s, s.WindowOf(c, 0)) {
 		zones[copied.Edition.Zone.String()] = copied.Edition
 	}
+	return zones
+}
 
+// withUnlistedSecondaries returns the sorted names of those zones that have secondaries which Meridian cannot check.
+func withUnlistedSecondaries(s *policy.State, zones map[string]*policy.ZoneVersion) []string {
 	listsNone := func(t *policy.ZoneTransfer) bool { return len(t.Secondaries) == 0 }
-	for _, zone := range slices.Sorted(maps.Keys(zones)) {
-		if !zones[zone].Follows {
-			ignoring = append(ignoring, zone)
-		}
-		if slices.ContainsFunc(s.TransfersOf(zones[zone].Zone), listsNone) {
-			unlisted = append(unlisted, zone)
-		}
-	}
-	return ignoring, unlisted
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(zones)), func(zone string) bool {
+		return !slices.ContainsFunc(s.TransfersOf(zones[zone].Zone), listsNone)
+	})
 }
 
 // secondaryWarnings returns warnings about secondaries that may keep serving the endpoints that a control removes from
 // answers.
-func secondaryWarnings(s *policy.State, id string) (warnings []string) {
+func secondaryWarnings(s *policy.State, id string) []string {
 	c, _ := s.Controls.Get(id)
-	ignoring, unlisted := affectedTransferZones(s, c)
-	if len(ignoring) > 0 {
-		warnings = append(warnings, fmt.Sprintf("the secondaries of %s do not follow drains and may keep serving %s; set followHealth on zone-transfer/%s",
-			abbreviateZones(ignoring), c.Target, s.TransfersOf(dnszone.MustName(ignoring[0]))[0].Name))
-	}
-	if len(unlisted) > 0 {
+	zones := affectedTransferZones(s, c)
+
+	warnings := ignoredDrainWarnings(s, c, zones)
+	if unlisted := withUnlistedSecondaries(s, zones); len(unlisted) > 0 {
 		warnings = append(warnings, fmt.Sprintf("the TTL window does not cover unlisted secondaries of %s; query them before you power off", abbreviateZones(unlisted)))
 	}
 	return warnings

@@ -38,6 +38,7 @@ func (s *server) readChanges(c *gin.Context, ifMatch, key string) (parsedChanges
 		var p apierr.Problems
 		batch, p = r.read(in)
 		err = document.Locate(data, "", p.Err("the changes are not valid"))
+		r.warnings = append(r.warnings, document.Warnings(data)...)
 	}
 
 	var ch change.Change

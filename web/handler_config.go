@@ -93,6 +93,7 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 	}
 
 	r := s.awaitPublication(c, out)
+	r.Warnings = append(r.Warnings, document.Warnings(data)...)
 	r.Warnings = append(r.Warnings, s.changeWarnings(c, before, doc.Services...)...)
 	s.writeJSON(c, http.StatusOK, r)
 }
@@ -143,6 +144,8 @@ func (s *server) planConfig(c *gin.Context, ch change.Change, doc *policy.Config
 		s.writeError(c, locateProblems(err, data, doc, state, merge))
 		return
 	}
+
+	out.Warnings = append(out.Warnings, document.Warnings(data)...)
 	s.writePlan(c, state, next, out, state.ConfigRevision, doc.Services...)
 }
 

@@ -3363,7 +3363,7 @@ paths:
       tags: [seeing]
       x-role: viewer
       x-class: plan
-      summary: See which clients this version's feature level would move
+      summary: See which answers this version's feature level would change
       responses:
         '200':
           description: What `POST /cluster/upgrade` would change now.
@@ -3381,6 +3381,7 @@ paths:
         After that, no member can be downgraded.
         Returns `conflict` if members run an older version, and names them.
         The leader does this automatically a day after all members support the level; `cluster.upgradeAfter` in its `node.yaml` changes that delay.
+        Before that, it tells the receivers which services would get other answers.
       parameters:
         - {$ref: '#/components/parameters/Idempotency-Key'}
         - {$ref: '#/components/parameters/X-Reason'}
@@ -6593,7 +6594,7 @@ components:
         Lets other nameservers copy zones from Meridian.
         Set at least one of `secondaries`, `allow` and `key`.
         If several entries cover a zone, a request needs to satisfy only one of them.
-      examples: [{"name": "provider", "zones": ["example.com"], "secondaries": ["192.0.2.53"], "followHealth": true}]
+      examples: [{"name": "provider", "zones": ["example.com"], "secondaries": ["192.0.2.53"]}]
       additionalProperties: false
       required: [name, zones]
       properties:
@@ -6627,11 +6628,9 @@ components:
         requireTLS: {type: boolean, x-default: false, description: Refuse transfers without TLS 1.3 (RFC 9103). First set `dns.tls` in the node.yaml of every node.}
         followHealth:
           type: boolean
-          x-default: false
           description: |-
-            Leave endpoints that are down or drained out of the transfers, so that secondaries follow automatic failovers and drains.
-            This applies to every secondary of these zones.
-            Otherwise they are served as if every endpoint were available.
+            Has no effect, because transfers always follow automatic failovers and drains. `false` gets a warning.
+            Only below feature level 21 do they need `true` for that.
         catalog:
           type: string
           description: |-
@@ -6655,7 +6654,7 @@ components:
         zone: {type: string, description: The zone.}
         serial: {type: integer, format: uint32, description: The serial that Meridian serves and transfers.}
         catalog: {type: boolean, description: Whether it is a catalog zone.}
-        followHealth: {type: boolean, description: Whether secondaries follow automatic failovers and drains.}
+        followHealth: {type: boolean, description: Whether secondaries follow automatic failovers and drains. They always do from feature level 21.}
         settings: {type: array, items: {type: string}, description: The names of the zone transfer settings that cover it.}
         secondaries: {type: array, items: {$ref: '#/components/schemas/TransferPeer'}, description: 'The listed secondaries, then other clients that have transferred it.'}
       examples: [{"zone": "example.com", "serial": 7, "settings": ["provider"], "secondaries": []}]
@@ -9870,7 +9869,24 @@ components:
       properties:
         level: {type: integer, description: The level that would be active.}
         warnings: {type: array, items: {type: string}, description: One for each share or gradual drain in force whose clients would move.}
-      examples: [{"level": 16, "warnings": []}]
+        services: {type: array, items: {$ref: '#/components/schemas/UpgradedService'}, description: 'The services whose answers would change, now or in a failure, by name.'}
+      examples: [{"level": 21, "warnings": [], "services": [{"service": "www.example.com", "changes": [{"text": "the TTL changes from 60 s to 30 s", "keep": "ttl: 60"}]}]}]
+    UpgradedService:
+      type: object
+      description: A service whose answers a new feature level would change.
+      required: [service, changes]
+      properties:
+        service: {type: string, description: Its name.}
+        changes: {type: array, items: {$ref: '#/components/schemas/UpgradeChange'}, description: What would change.}
+      examples: [{"service": "www.example.com", "changes": [{"text": "the TTL changes from 60 s to 30 s", "keep": "ttl: 60"}]}]
+    UpgradeChange:
+      type: object
+      description: One way in which a new feature level would change a service's answers.
+      required: [text]
+      properties:
+        text: {type: string, description: 'What would change, in words.'}
+        keep: {type: string, description: The setting that keeps the old behaviour. Absent if there is none.}
+      examples: [{"text": "the TTL changes from 60 s to 30 s", "keep": "ttl: 60"}]
     StoppedNodes:
       type: object
       description: The nodes that an operator knows to be off.

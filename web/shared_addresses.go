@@ -19,7 +19,7 @@ func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]s
 		if t.Kind == policy.TargetService || !c.Active() || c.KeptPercent() > 0 {
 			continue
 		}
-		if _, unlisted := affectedTransferZones(s, c); len(unlisted) > 0 {
+		if unlisted := withUnlistedSecondaries(s, affectedTransferZones(s, c)); len(unlisted) > 0 {
 			shared[c.ID] = []string{"any outdated copy of " + abbreviateZones(unlisted) + " on an unlisted secondary"}
 		}
 

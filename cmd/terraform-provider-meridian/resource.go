@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/tfconfig"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
@@ -122,6 +123,10 @@ func (r *managedResource) ValidateConfig(_ context.Context, req resource.Validat
 		err = r.validate(o)
 	}
 	r.report(&res.Diagnostics, diag.SeverityError, "Invalid "+r.Text, err)
+
+	if o["followHealth"] == false {
+		res.Diagnostics.AddWarning("Transfers always follow failovers and drains", policy.FollowHealthWarning)
+	}
 }
 
 // validate checks the known values of an object.

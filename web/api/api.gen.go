@@ -6274,7 +6274,7 @@ type ObjectPut struct {
 	// Set at least one of `secondaries`, `allow` and `key`.
 	// If several entries cover a zone, a request needs to satisfy only one of them.
 	//
-	// Examples: {"followHealth":true,"name":"provider","secondaries":["192.0.2.53"],"zones":["example.com"]}
+	// Examples: {"name":"provider","secondaries":["192.0.2.53"],"zones":["example.com"]}
 	ZoneTransfer *ZoneTransfer `json:"zoneTransfer,omitempty,omitzero"`
 }
 
@@ -10556,7 +10556,7 @@ type TransferStatus struct {
 	// Catalog Whether it is a catalog zone.
 	Catalog bool `json:"catalog,omitempty,omitzero"`
 
-	// FollowHealth Whether secondaries follow automatic failovers and drains.
+	// FollowHealth Whether secondaries follow automatic failovers and drains. They always do from feature level 21.
 	FollowHealth bool `json:"followHealth,omitempty,omitzero"`
 
 	// Secondaries The listed secondaries, then other clients that have transferred it.
@@ -10690,15 +10690,40 @@ type Update struct {
 // UpdateOp add: add records to an RRset and set its TTL; an SOA, CNAME or DNAME replaces the existing one. replace: replace the whole RRset. deleteName: delete all RRsets of the name, except SOA and NS at the apex. deleteRecords: delete these records, ignoring TTL. Deleting something that does not exist is not an error.
 type UpdateOp string
 
+// UpgradeChange One way in which a new feature level would change a service's answers.
+//
+// Examples: {"keep":"ttl: 60","text":"the TTL changes from 60 s to 30 s"}
+type UpgradeChange struct {
+	// Keep The setting that keeps the old behaviour. Absent if there is none.
+	Keep string `json:"keep,omitempty,omitzero"`
+
+	// Text What would change, in words.
+	Text string `json:"text"`
+}
+
 // UpgradePreview The effect of raising the feature level.
 //
-// Examples: {"level":16,"warnings":[]}
+// Examples: {"level":21,"services":[{"changes":[{"keep":"ttl: 60","text":"the TTL changes from 60 s to 30 s"}],"service":"www.example.com"}],"warnings":[]}
 type UpgradePreview struct {
 	// Level The level that would be active.
 	Level int `json:"level"`
 
+	// Services The services whose answers would change, now or in a failure, by name.
+	Services []UpgradedService `json:"services,omitempty,omitzero"`
+
 	// Warnings One for each share or gradual drain in force whose clients would move.
 	Warnings []string `json:"warnings"`
+}
+
+// UpgradedService A service whose answers a new feature level would change.
+//
+// Examples: {"changes":[{"keep":"ttl: 60","text":"the TTL changes from 60 s to 30 s"}],"service":"www.example.com"}
+type UpgradedService struct {
+	// Changes What would change.
+	Changes []UpgradeChange `json:"changes"`
+
+	// Service Its name.
+	Service string `json:"service"`
 }
 
 // User A user who logs in with a password.
@@ -11413,7 +11438,7 @@ type ZoneSummary struct {
 // Set at least one of `secondaries`, `allow` and `key`.
 // If several entries cover a zone, a request needs to satisfy only one of them.
 //
-// Examples: {"followHealth":true,"name":"provider","secondaries":["192.0.2.53"],"zones":["example.com"]}
+// Examples: {"name":"provider","secondaries":["192.0.2.53"],"zones":["example.com"]}
 type ZoneTransfer struct {
 	// Allow More addresses or networks that may transfer. They are not notified or checked, and drains do not wait for them.
 	//
@@ -11427,9 +11452,8 @@ type ZoneTransfer struct {
 	// Examples: catalog.invalid
 	Catalog string `json:"catalog,omitempty,omitzero"`
 
-	// FollowHealth Leave endpoints that are down or drained out of the transfers, so that secondaries follow automatic failovers and drains.
-	// This applies to every secondary of these zones.
-	// Otherwise they are served as if every endpoint were available.
+	// FollowHealth Has no effect, because transfers always follow automatic failovers and drains. `false` gets a warning.
+	// Only below feature level 21 do they need `true` for that.
 	FollowHealth bool `json:"followHealth,omitempty,omitzero"`
 
 	// Key The name of the TSIG key that requests must be signed with.
@@ -14331,7 +14355,7 @@ type ClientInterface interface {
 	// Corresponds with POST /cluster/step-down (the `StepDown` operationId).
 	StepDown(ctx context.Context, params *StepDownParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PreviewUpgrade See which clients this version's feature level would move
+	// PreviewUpgrade See which answers this version's feature level would change
 	//
 	// Corresponds with GET /cluster/upgrade (the `PreviewUpgrade` operationId).
 	PreviewUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -14342,6 +14366,7 @@ type ClientInterface interface {
 	// After that, no member can be downgraded.
 	// Returns `conflict` if members run an older version, and names them.
 	// The leader does this automatically a day after all members support the level; `cluster.upgradeAfter` in its `node.yaml` changes that delay.
+	// Before that, it tells the receivers which services would get other answers.
 	//
 	// Corresponds with POST /cluster/upgrade (the `UpgradeCluster` operationId).
 	UpgradeCluster(ctx context.Context, params *UpgradeClusterParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -17591,7 +17616,7 @@ func (c *Client) StepDown(ctx context.Context, params *StepDownParams, reqEditor
 	return c.Client.Do(req)
 }
 
-// PreviewUpgrade See which clients this version's feature level would move
+// PreviewUpgrade See which answers this version's feature level would change
 //
 // Corresponds with GET /cluster/upgrade (the `PreviewUpgrade` operationId).
 func (c *Client) PreviewUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -17612,6 +17637,7 @@ func (c *Client) PreviewUpgrade(ctx context.Context, reqEditors ...RequestEditor
 // After that, no member can be downgraded.
 // Returns `conflict` if members run an older version, and names them.
 // The leader does this automatically a day after all members support the level; `cluster.upgradeAfter` in its `node.yaml` changes that delay.
+// Before that, it tells the receivers which services would get other answers.
 //
 // Corresponds with POST /cluster/upgrade (the `UpgradeCluster` operationId).
 func (c *Client) UpgradeCluster(ctx context.Context, params *UpgradeClusterParams, reqEditors ...RequestEditorFn) (*http.Response, error) {

@@ -1648,7 +1648,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /cluster/step-down (the `StepDown` operationId).
 	StepDownWithResponse(ctx context.Context, params *StepDownParams, reqEditors ...RequestEditorFn) (*StepDownResponse, error)
 
-	// PreviewUpgradeWithResponse See which clients this version's feature level would move
+	// PreviewUpgradeWithResponse See which answers this version's feature level would change
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -1661,6 +1661,7 @@ type ClientWithResponsesInterface interface {
 	// After that, no member can be downgraded.
 	// Returns `conflict` if members run an older version, and names them.
 	// The leader does this automatically a day after all members support the level; `cluster.upgradeAfter` in its `node.yaml` changes that delay.
+	// Before that, it tells the receivers which services would get other answers.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -18047,7 +18048,7 @@ func (c *ClientWithResponses) StepDownWithResponse(ctx context.Context, params *
 	return ParseStepDownResponse(rsp)
 }
 
-// PreviewUpgradeWithResponse See which clients this version's feature level would move
+// PreviewUpgradeWithResponse See which answers this version's feature level would change
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -18066,6 +18067,7 @@ func (c *ClientWithResponses) PreviewUpgradeWithResponse(ctx context.Context, re
 // After that, no member can be downgraded.
 // Returns `conflict` if members run an older version, and names them.
 // The leader does this automatically a day after all members support the level; `cluster.upgradeAfter` in its `node.yaml` changes that delay.
+// Before that, it tells the receivers which services would get other answers.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -110,7 +110,7 @@ type ServerInterface interface {
 	// StepDown Move the lead to another node
 	// (POST /cluster/step-down)
 	StepDown(c *gin.Context, params StepDownParams)
-	// PreviewUpgrade See which clients this version's feature level would move
+	// PreviewUpgrade See which answers this version's feature level would change
 	// (GET /cluster/upgrade)
 	PreviewUpgrade(c *gin.Context)
 	// UpgradeCluster Activate this version's feature level

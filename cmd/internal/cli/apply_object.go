@@ -33,6 +33,7 @@ func (o *applyOptions) read(cmd *cobra.Command, conn *cmdutil.Connection) ([]byt
 	}
 
 	fmt.Fprintf(cmd.ErrOrStderr(), "note: the file holds one object, read as the %s %s\n", best.kind.Text, best.kind.NameOf(best.object))
+	cmdutil.PrintWarnings(cmd.ErrOrStderr(), document.Warnings(text)) // the node does not see this text
 
 	var doc policy.Config
 	best.kind.Add(&doc, best.object)

@@ -84,13 +84,9 @@ func getRecords(cmd *cobra.Command, g *cmdutil.GlobalFlags, args []string, param
 
 // transferColumns is the table layout of get zone-transfers.
 var transferColumns = resourceKind{
-	heading: []string{"NAME", "ZONES", "SECONDARIES", "ALLOW", "KEY", "HEALTH", "CATALOG"},
+	heading: []string{"NAME", "ZONES", "SECONDARIES", "ALLOW", "KEY", "CATALOG"},
 	rows: rowPerItem(func(t api.ZoneTransfer) []string {
 		list := func(items []string) string { return cmdutil.OrDash(strings.Join(items, ",")) }
-		health := "ignored"
-		if t.FollowHealth {
-			health = "followed"
-		}
-		return []string{t.Name, list(t.Zones), list(t.Secondaries), list(t.Allow), cmdutil.OrDash(t.Key), health, cmdutil.OrDash(t.Catalog)}
+		return []string{t.Name, list(t.Zones), list(t.Secondaries), list(t.Allow), cmdutil.OrDash(t.Key), cmdutil.OrDash(t.Catalog)}
 	}),
 }

@@ -271,7 +271,8 @@ func TestPreviewOfWhatComesLater(t *testing.T) {
 	}{
 		{was: transferred, is: slots{"more": ""}, want: "transfers of example.com stop"},
 		{is: transferred, want: "the transfers of example.com change"},
-		{was: transferred, is: slots{"more": fmt.Sprintf(transfer, "followHealth: true")}, want: "the transfers of example.com change"},
+		{was: transferred, is: slots{"more": fmt.Sprintf(transfer, "followHealth: true")}},
+		{was: transferred, is: slots{"more": fmt.Sprintf(transfer, "requireTLS: true")}, want: "the transfers of example.com change"},
 		{was: transferred, is: slots{"more": fmt.Sprintf(transfer, "owner: terraform")}},
 		{was: transferred, is: slots{"steer": "{pool: eu}"}, dead: []string{"192.0.2.1", "192.0.2.2"}, want: "secondaries get other records"},
 		{is: slots{"more": "secondaryZones: [{name: example.org, primaries: [192.0.2.53]}]"}, want: "example.org from the primaries"},

@@ -208,7 +208,7 @@ func (in *installation) document(webhook string) object {
 			{"name": "room", "maxLoad": "90%"},
 		},
 		"notifications": []object{{"name": "hook", "webhook": object{"url": webhook}}},
-		"zoneTransfers": []object{{"name": "provider", "zones": []string{in.Zone}, "secondaries": []string{in.secondary.Addr}, "followHealth": true}},
+		"zoneTransfers": []object{{"name": "provider", "zones": []string{in.Zone}, "secondaries": []string{in.secondary.Addr}}},
 	}
 }
 

@@ -26,7 +26,7 @@ pools:
   - {name: a, monitor: told, endpoints: [{name: a, address: 127.0.0.2}]}
   - {name: b, endpoints: [{name: b, address: 127.0.0.3}]}
 services: [{name: app.example.com, steer: {failover: [{pool: a}, {pool: b}]}}]
-zoneTransfers: [{name: all, zones: ["*"], allow: [127.0.0.1], followHealth: true}]`), nil))
+zoneTransfers: [{name: all, zones: ["*"], allow: [127.0.0.1]}]`), nil))
 	n.awaitIdle(heapReleaseDelay)
 	measureTransfer(t, "Meridian", addr, n.pid(), hosts)
 

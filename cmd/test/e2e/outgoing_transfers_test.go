@@ -144,7 +144,7 @@ func TestE2ESecondProvider(t *testing.T) {
 	c.StartAndConfigure(harness.FastMonitor, 5)
 	c.importKey()
 	c.RunZoneCommand("sign", c.Zone, "--parent", "none")
-	c.RunZoneCommand("transfer", "enable", c.Zone, "--to", ns.Addr, "--key", transferKey.Name, "--follow-health")
+	c.RunZoneCommand("transfer", "enable", c.Zone, "--to", ns.Addr, "--key", transferKey.Name)
 	ns.Key = transferKey
 	ns.Start(peertest.Zone{Name: c.Zone, Primary: c.Nodes[2].DNSAddr})
 
@@ -212,10 +212,11 @@ services: [{name: app.example.com, ttl: 2s, steer: {pool: web}}]`), nil))
 		return list.Items[0]
 	}
 	const waiting = "waiting for secondaries to drop a (127.0.0.2)"
-	assertPrints("do not follow drains", "drain", "endpoint/web/a", "--reason", "test")
-	assertPrints(waiting, "get", "control", drain().Id)
 	ns.Stop()
-	c.RunZoneCommand("transfer", "enable", c.Zone, "--follow-health")
+	assertPrints("false is ignored", "zone", "transfer", "enable", c.Zone, "--follow-health=false")
+	if out, err := c.RunCLI(0, "drain", "endpoint/web/a", "--reason", "test"); err != nil || strings.Contains(out, "do not follow") {
+		t.Fatalf("meridian drain: %v\n%s", err, out)
+	}
 	assertPrints(waiting, "get", "control", drain().Id)
 
 	back := time.Now().Truncate(time.Millisecond)

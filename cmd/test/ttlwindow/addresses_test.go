@@ -178,7 +178,6 @@ func TestNobodyReturnsAnAddressThatIsSafe(t *testing.T) {
 	t.Parallel()
 	records, document := waysBefore()
 	s := newSite(t, records)
-	s.run("zone", "transfer", "enable", "example.com", "--follow-health")
 	s.apply(document)
 	s.run("force", "down", "pool/broken", "--reason", "the last resort")
 
@@ -258,7 +257,6 @@ func TestReplacedServerOutlastsALoweredTTL(t *testing.T) {
 func TestFlattenedEndpointIsNeverSafe(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "host 60 A 192.0.2.1\n")
-	s.run("zone", "transfer", "enable", "example.com", "--follow-health")
 	s.apply(`
 pools:
   - {name: web, endpoints: [{name: a, address: 192.0.2.1}, {name: b, address: 192.0.2.2}]}
@@ -307,15 +305,10 @@ drillPlans:
       - {name: back, restore: all}`)
 	s.awaitAnswer(s.resolvers[1], "www", us)
 
-	if out, err := s.RunCLI(0, "drill", "preflight", "stages"); err == nil || !strings.Contains(out, "set followHealth on zone-transfer/example.com") {
-		t.Errorf("with a secondary that does not follow health, the preflight ended with %v, and want it to name the setting:\n%s", err, out)
-	}
-	if out := s.run("status"); strings.Count(out, "--follow-health") != 1 {
-		t.Errorf("want one note about the secondary in the status:\n%s", out)
-	}
+	s.run("drill", "preflight", "stages")
 
 	// NSD has no TLS here, so it keeps its copy.
-	s.run("zone", "transfer", "enable", "example.com", "--follow-health", "--require-tls")
+	s.run("zone", "transfer", "enable", "example.com", "--require-tls")
 	id := strings.Fields(s.run("drill", "start", "stages"))[2]
 
 	s.awaitDrill(id, "the window step waits for NSD alone", func(r api.Drill) bool {
@@ -352,7 +345,6 @@ func TestDrillNamesASharedAddress(t *testing.T) {
 	t.Parallel()
 
 	s := newSite(t, "cdn 1 A 192.0.2.1\n")
-	s.run("zone", "transfer", "enable", "example.com", "--follow-health")
 	s.apply(`
 pools:
   - {name: us, endpoints: [{name: a, address: 192.0.2.1}]}

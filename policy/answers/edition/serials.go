@@ -42,6 +42,12 @@ func UpdateSerials(oldState, newState *policy.State) {
 	}
 }
 
+// levelRose reports whether the change raised the feature level, which may alter anything that secondaries get. Below
+// feature.LiveTransfers, only the rises that updateFlats lists count.
+func (u *updater) levelRose() bool {
+	return u.newState.Feature > u.oldState.Feature && u.newState.Feature >= feature.LiveTransfers
+}
+
 // put stores e in the new state unless it is unchanged.
 func (u *updater) put(e policy.ZoneVersion) {
 	if key := e.Zone.Key(); !reflect.DeepEqual(&e, u.newState.Editions.Ref(key)) {
@@ -59,7 +65,7 @@ func (u *updater) assignSettings(touched []string) {
 		}
 	}
 
-	if u.oldState.ZoneTransfers.Sum() != u.newState.ZoneTransfers.Sum() {
+	if u.oldState.ZoneTransfers.Sum() != u.newState.ZoneTransfers.Sum() || u.levelRose() {
 		for _, z := range u.newState.Zones.All {
 			u.assignZoneSettings(z.Name)
 		}
@@ -87,7 +93,7 @@ func (u *updater) assignZoneSettings(name dnszone.Name) {
 		e.Serial = z.Serial()
 	}
 
-	e.Follows = slices.ContainsFunc(e.Transfers, func(t string) bool { return u.newState.ZoneTransfers.Ref(t).Spec.FollowHealth })
+	e.Follows = slices.ContainsFunc(e.Transfers, func(t string) bool { return u.newState.ZoneTransfers.Ref(t).Spec.FollowsHealth(u.newState.Feature) })
 	if e.Follows != old.Follows || e.Transferred() != old.Transferred() {
 		u.reevaluate[name] = true
 	}
@@ -151,6 +157,7 @@ func (u *updater) updateFlats() {
 
 	c := affectedByConfig(u.oldState, u.newState)
 	c.zones = u.reevaluate
+	c.all = c.all || u.levelRose()
 	if u.newState.Feature >= feature.Secondaries {
 		c.all = c.all || u.oldState.Feature < feature.Secondaries
 		c.all = c.all || (u.oldState.Feature < feature.IPv6Answers && u.newState.Feature >= feature.IPv6Answers)

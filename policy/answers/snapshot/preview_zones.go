@@ -116,7 +116,7 @@ func zoneChanges(before, after *policy.State) []string {
 }
 
 // transferredChanges describes the zones in which secondaries get other records of a service. That can happen while no
-// node answers differently, because secondaries need not follow health.
+// node answers differently, because secondaries get the answers of a client without a location.
 func transferredChanges(before, after *policy.State) []string {
 	var zones []dnszone.Name
 	for _, key := range after.Flats.Touched(before.Flats) {
@@ -138,6 +138,7 @@ func zonesWithOtherTransfers(before, after *policy.State, wanted func([]policy.Z
 		for _, t := range s.TransfersOf(zone) {
 			own := *t
 			own.Name, own.Owner, own.Zones = "", nil, nil
+			own.FollowHealth = t.FollowsHealth(s.Feature)
 			list = append(list, own)
 		}
 		return list

@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/feed"
 	"github.com/meridian-gtm/meridian/policy/model/monitor"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
@@ -122,6 +123,7 @@ var examples = []example{
 		d.state.Members.Set("2", policy.Member{Node: "ns2", DNSAddress: "192.0.2.54:53"})
 	}},
 	{StaticSecondary, "", func(d *deployment) {
+		d.state.Feature = feature.LiveTransfers - 1
 		transfer := policy.ZoneTransfer{Name: "all", Zones: []dnszone.Name{dnszone.MustName("example.com")}, Secondaries: []string{"192.0.2.99"}}
 		d.apply(change.PutObject{Config: policy.Config{ZoneTransfers: []policy.ZoneTransfer{transfer}}})
 	}},

@@ -96,7 +96,7 @@ const (
 	// NodeUnlisted means that a zone's NS records list some nodes, but leave out another.
 	NodeUnlisted Code = "node-unlisted"
 	// StaticSecondary means that a listed secondary of a zone with services does not follow automatic failovers and
-	// drains.
+	// drains. That is possible only below feature level 21.
 	StaticSecondary Code = "static-secondary"
 )
 

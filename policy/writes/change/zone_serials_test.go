@@ -219,3 +219,34 @@ func TestTransferSettingsAreChecked(t *testing.T) {
 	open.Config.ZoneTransfers[0].Secondaries = nil
 	cl.reject(apierr.Invalid, "who may transfer", open)
 }
+
+func TestRiseBringsTransfersUpToDate(t *testing.T) {
+	for what, c := range map[string]struct {
+		event Body
+		want  string
+	}{
+		"healthy": {verdictsOf(policy.Up, "us/a"), "1/90"},
+		"dead":    {verdictsOf(policy.Down, "us/a"), "2/90 3/90"},
+		"drained": {PutControl{Target: "region/us", Action: policy.Drain}, "2/90 3/90"},
+	} {
+		cl := startCluster(t).withLevel(feature.Zones).withSecondary(policy.ZoneTransfer{})
+		cl.accept(steeredAs(t, "steer: {failover: [{pool: us}, {pool: eu}]}"))
+		cl.withLevel(feature.LiveTransfers - 1)
+		cl.accept(verdictsOf(policy.Up, "us/a", "eu/a", "eu/b", "eu/c"))
+		cl.acceptChange(Change{Reason: "test", Body: c.event})
+		cl.raiseSerials(nil)
+
+		before := cl.managedSerial("example.com")
+		if got := cl.transferredAnswer(); got != "1/90" {
+			t.Errorf("%s: secondaries get %q before the rise, want 1/90", what, got)
+		}
+
+		cl.withLevel(feature.LiveTransfers)
+		if got, raised := cl.transferredAnswer(), cl.managedSerial("example.com") != before; got != c.want || raised != (got != "1/90") {
+			t.Errorf("%s: secondaries get %q after the rise, want %q; serial raised: %v", what, got, c.want, raised)
+		}
+		if got := cl.withSecondary(policy.ZoneTransfer{RequireTLS: true}).transferredAnswer(); got != c.want {
+			t.Errorf("%s: secondaries get %q after a write without followHealth, want %q", what, got, c.want)
+		}
+	}
+}

@@ -38,7 +38,8 @@ func transferEnableCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 		Use:   "enable ZONE...",
 		Short: "Let secondaries transfer zones",
 		Long: `Let secondaries transfer zones from any node. ZONE is a name, '*.example.com' for all
-zones below that name, or '*' for all zones. Meridian then manages their serials.
+zones below that name, or '*' for all zones. Meridian then manages their serials, and
+passes automatic failovers and drains on to the secondaries.
 
 A request must come from an address in --to or --allow, and be signed with --key if you
 set one. With --key alone, any address may transfer. Private addresses in --to must be
@@ -47,7 +48,6 @@ in each node's probing.allow.
 The settings are saved as zone-transfer/NAME. Running the command again adds zones and
 replaces the flags you pass. Use another --name for secondaries with another key.`,
 		Example: `  meridian zone transfer enable example.com --to 192.0.2.53 --key provider
-  meridian zone transfer enable example.com --follow-health
   meridian zone transfer enable '*' --to 192.0.2.53 --key provider --catalog catalog.invalid`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -71,7 +71,7 @@ replaces the flags you pass. Use another --name for secondaries with another key
 	f.StringSliceVar(&given.Allow, "allow", nil, "more addresses or `networks` that may transfer")
 	f.StringVar(&given.Key, "key", "", "require this TSIG key, from meridian tsig create")
 	f.BoolVar(&given.RequireTLS, "require-tls", false, "refuse transfers without TLS")
-	f.BoolVar(&given.FollowHealth, "follow-health", false, "pass automatic failovers and drains on to the secondaries")
+	f.BoolVar(&given.FollowHealth, "follow-health", false, "needed only below feature level 21, to pass on failovers and drains")
 	f.StringVar(&given.Catalog, "catalog", "", "list the zones in a catalog zone with this `name`")
 	f.StringVar(&given.Name, "name", "", "name of the settings (default: the first ZONE, or all for '*')")
 	cmdutil.AddReasonFlag(c, g)
@@ -90,6 +90,10 @@ func defaultTransferName(zone string) string {
 func enableTransfer(cmd *cobra.Command, g *cmdutil.GlobalFlags, given api.ZoneTransfer, dryRun *cmdutil.DryRunner) error {
 	if err := apierr.CheckLabel(given.Name); err != nil {
 		return fmt.Errorf("%w; these zone transfer settings need a valid name to be saved under, so choose one with --name", err)
+	}
+
+	if cmd.Flags().Changed("follow-health") && !given.FollowHealth { // the request omits a false
+		cmdutil.PrintWarnings(cmd.ErrOrStderr(), []string{policy.FollowHealthWarning})
 	}
 
 	conn, err := g.Connect()
@@ -125,11 +129,6 @@ func enableTransfer(cmd *cobra.Command, g *cmdutil.GlobalFlags, given api.ZoneTr
 	}
 
 	return cmdutil.SendWrite(cmd, g, call, fmt.Sprintf("Enabled transfers of %s to %s.", cmdutil.ShortList(t.Zones), who), func(out io.Writer) {
-		if t.FollowHealth {
-			fmt.Fprintln(out, "The secondaries follow automatic failovers and drains.")
-		} else {
-			fmt.Fprintln(out, "To pass automatic failovers and drains on to the secondaries, add --follow-health.")
-		}
 		fmt.Fprintln(out, "Follow it: meridian zone transfer status")
 	})
 }

@@ -68,17 +68,3 @@ func firstAfter(d *policy.Departure, list []*policy.Departure) *policy.Departure
 	}
 	return list[n-1]
 }
-
-// separateStatic returns w with the zones that do not follow health in s as static, and not as behind.
-func (w transferWindow) separateStatic(s *policy.State) transferWindow {
-	behind := w.behind
-	w.behind, w.static = nil, slices.Clip(w.static)
-	for _, zone := range behind {
-		if follows(s, zone) {
-			w.behind = append(w.behind, zone)
-		} else {
-			w.static = append(w.static, zone)
-		}
-	}
-	return w
-}

@@ -30,14 +30,17 @@ const (
 	wwwService = "services: [{name: www.example.com, ttl: 5, steer: {pool: web}}]\n"
 	otherPool  = "pools: [{name: old, endpoints: [{name: a, address: 192.0.2.1}, {name: b, address: 192.0.2.3}]}]\n"
 	apiService = "services: [{name: api.example.com, ttl: 600, steer: {pool: old}}]\n"
-	secondary  = "zoneTransfers: [{name: all, zones: [example.com], secondaries: [192.0.2.53], followHealth: true}]\n"
+	secondary  = "zoneTransfers: [{name: all, zones: [example.com], secondaries: [192.0.2.53]}]\n"
 )
 
 // newZoneFixture returns a fixture whose state has the zone example.com, and changes only through change.Apply.
-func newZoneFixture(t failer) *trackerFixture {
+func newZoneFixture(t failer) *trackerFixture { return newZoneFixtureAt(t, feature.Latest) }
+
+// newZoneFixtureAt is like newZoneFixture, at a feature level.
+func newZoneFixtureAt(t failer, level int) *trackerFixture {
 	w := newTrackerFixture(t)
 	s := policy.NewState()
-	s.Feature, s.Cluster.ID = feature.Latest, "c"
+	s.Feature, s.Cluster.ID = level, "c"
 	w.publish(s)
 	w.do("zone")
 	return w
@@ -321,8 +324,8 @@ func TestWindowWaitsForSecondaries(t *testing.T) {
 }
 
 func TestStaticSecondaryIsNotInTheMetrics(t *testing.T) {
-	w := newZoneFixture(t)
-	w.do(webPool, wwwService, strings.Replace(secondary, "true", "false", 1), "drain endpoint/web/a", "wait 1m")
+	w := newZoneFixtureAt(t, feature.LiveTransfers-1)
+	w.do(webPool, wwwService, secondary, "drain endpoint/web/a", "wait 1m")
 
 	if got := w.window(epA); !slices.Equal(got.Secondaries.Static, []string{"example.com"}) || got.State != policy.WindowDraining {
 		t.Errorf("the window is %s, with the static zones %q; want it to stay open for example.com", got.State, got.Secondaries.Static)

@@ -14,7 +14,7 @@ import (
 // A transferWindow is the secondaries' part of the window of one endpoint.
 type transferWindow struct {
 	hostWindow
-	static []dnszone.Name // the zones whose secondaries keep it, because they do not follow health
+	static []dnszone.Name // the zones whose secondaries keep it, because they do not follow health; see legacy_secondaries.go
 }
 
 // part converts w to its exported form.
@@ -69,16 +69,6 @@ func (t *tracker) unseenWindow(zone dnszone.Name, ttl uint32) (w hostWindow) {
 		w.secondaries.include(e)
 	}
 	return w
-}
-
-// follows reports whether the secondaries of a zone get its failovers and drains. s may be nil.
-func follows(s *policy.State, zone dnszone.Name) bool {
-	if s == nil {
-		return false
-	}
-
-	version, _ := s.Editions.Get(zone.Key())
-	return version.Follows
 }
 
 // withSecondaries returns the nodes' window w of a query, with the part of the listed secondaries.

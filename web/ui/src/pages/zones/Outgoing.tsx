@@ -36,7 +36,6 @@ const columns: Column<Transfer>[] = [
     cell: (t) => [...(t.secondaries ?? []), ...(t.allow ?? [])].join(', ') || 'Anyone who has the key',
   },
   { key: 'key', title: 'TSIG key', cell: (t) => t.key ?? 'None' },
-  { key: 'health', title: 'Follows failovers', width: '140px', cell: (t) => (t.followHealth ? 'Yes' : 'No') },
   {
     key: 'edit',
     title: '',

@@ -144,12 +144,6 @@ export function ZoneTransferForm() {
       wide: true,
       help: 'Enter each as IP or IP:PORT, separated by commas. Meridian notifies these servers whenever a zone changes.',
     },
-    {
-      key: 'followHealth',
-      label: 'Pass automatic failovers and drains on to the secondaries',
-      type: 'flag',
-      help: 'If you leave this off, secondary nameservers keep sending clients to servers that are down or drained.',
-    },
   ]
   return (
     <>

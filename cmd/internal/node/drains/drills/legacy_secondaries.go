@@ -11,8 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/writes/drill"
 )
 
-// checkSecondariesName fails if a listed secondary serves a target, and lacks
-// [`followHealth`](/docs/zones/transfers#follow-failovers-and-drains).
+// checkSecondariesName fails if a listed secondary serves a target, and does not
+// [follow failovers and drains](/docs/zones/transfers#follow-failovers-and-drains). That is possible only below feature level 21.
 const checkSecondariesName = "secondaries"
 
 // checkSecondaries fails if listed secondaries that do not follow health serve any of the endpoints. Their clients would

@@ -11,7 +11,7 @@ import (
 )
 
 // StaticSecondaries returns a finding for each zone transfer that lists secondaries of zones with services, and does not
-// have them follow health.
+// have them follow health. There is none from feature.LiveTransfers.
 func StaticSecondaries(s *policy.State) (list []NameserverFinding) {
 	zones := map[*policy.ZoneTransfer][]dnszone.Name{}
 	seen := map[dnszone.Name]bool{}
