@@ -24,6 +24,8 @@ type Cluster struct {
 	// SchedulesPaused is set by restoring another cluster's backup, and keeps scheduled drills from starting. It needs
 	// feature.Bypasses.
 	SchedulesPaused bool `json:"schedulesPaused,omitempty"`
+	// Raised is the latest rise of the feature level to feature.SafeDefaults or above, which can lower TTLs without an edit.
+	Raised LevelRise `json:"raised,omitzero"`
 
 	// The following fields need feature.MemberKeys. Their contents are never modified, only replaced.
 
@@ -36,6 +38,13 @@ type Cluster struct {
 	// OldKeys and OldPassphrases hold the sealed cluster keys and passphrases that open old backups, oldest first.
 	OldKeys        [][]byte `json:"oldKeys,omitempty"`
 	OldPassphrases [][]byte `json:"oldPassphrases,omitempty"`
+}
+
+// A LevelRise records a rise of the feature level.
+type LevelRise struct {
+	From  int    `json:"from"`
+	Index uint64 `json:"index"`
+	Clock int64  `json:"clock"`
 }
 
 // Member is a node or an agent of the cluster. All but the edges are vantages; an agent is nothing more.

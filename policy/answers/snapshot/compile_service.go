@@ -16,7 +16,7 @@ import (
 // nil, if none of its inputs changed.
 func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *policy.Object[policy.Service]) (*Service, error) {
 	pool := s.poolsOf(old, id, &o.Spec)
-	if old != nil && old.spec == o && !s.hasAutomationRule(&o.Spec) && !prev.hasAutomationRule(&o.Spec) &&
+	if old != nil && old.spec == o && prev.State.Feature == s.State.Feature && !s.hasAutomationRule(&o.Spec) && !prev.hasAutomationRule(&o.Spec) &&
 		s.canReuseClassifiers(prev) && (prev.rtt == s.rtt || !old.usesLatency) &&
 		prev.State.Templates.Sum() == s.State.Templates.Sum() && (!old.hasCapacity() || s.sameDemand(prev, old)) && old.usesPools(pool) {
 		for side := range old.sides {
@@ -266,9 +266,6 @@ func (s *Snapshot) followsLoads(svc *Service) bool {
 
 // sameDemand reports whether a service of prev sheds as before, if its pools are the same.
 func (s *Snapshot) sameDemand(prev *Snapshot, svc *Service) bool {
-	if prev.State.Feature != s.State.Feature {
-		return false
-	}
 	if !s.followsLoads(svc) {
 		return true
 	}

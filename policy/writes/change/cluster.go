@@ -55,6 +55,9 @@ func (b RaiseFeature) apply(tx *txn) error {
 	if tx.Feature < feature.ProvenAddresses && b.Level >= feature.ProvenAddresses {
 		tx.excuseUnjudgedAddresses()
 	}
+	if b.Level > tx.Feature && b.Level >= feature.SafeDefaults {
+		tx.Cluster.Raised = policy.LevelRise{From: tx.Feature, Index: tx.Index, Clock: tx.Clock}
+	}
 	if b.Level > tx.Feature {
 		tx.Feature = b.Level
 	}

@@ -134,9 +134,16 @@ func (tx *txn) checkChildDS(was, is *dnszone.Zone) error {
 }
 
 // noteCachedServiceTTLs records how long resolvers may cache old answers of services that were deleted, renamed or
-// given a lower TTL.
+// given a lower TTL, be it by an edit or by a new default.
 func (tx *txn) noteCachedServiceTTLs(before *policy.State) {
-	for _, id := range tx.Services.Touched(before.Services) {
+	ids := tx.Services.Touched(before.Services)
+	if tx.Feature != before.Feature {
+		for id := range before.Services.Refs {
+			ids = append(ids, id)
+		}
+	}
+
+	for _, id := range ids {
 		was, is := before.Services.Ref(id), tx.Services.Ref(id)
 		if was == nil {
 			continue

@@ -323,6 +323,30 @@ func TestWindowWaitsForSecondaries(t *testing.T) {
 	expect("after another restart", nil, 441*time.Second)
 }
 
+func TestRiseShortensNoWindow(t *testing.T) {
+	w, dir := newZoneFixtureAt(t, feature.SafeDefaults-1), t.TempDir()
+	store := w.newStore(dir, "boot")
+	w.do(webPool, "services: [{name: www.example.com, steer: {pool: web}}]", "wait 10m")
+	w.apply(change.RaiseFeature{Level: feature.SafeDefaults})
+	w.do("wait 10s", "drain endpoint/web/a")
+	store.save()
+
+	const want = 50 * time.Second
+	for when, f := range map[string]*trackerFixture{"at first": w, "after a restart": w.afterRestart(dir, "boot", 0, w.state)} {
+		if got := f.timeLeft(epA); got != want {
+			t.Errorf("%s, the window is open for %v, want %v", when, got, want)
+		}
+	}
+	if got := w.afterRestart(t.TempDir(), "boot", 0, w.state).timeLeft(epA); got < want {
+		t.Errorf("without the file, the window is open for %v, want at least %v", got, want)
+	}
+
+	w.do("undrain endpoint/web/a", "wait 10m", "drain endpoint/web/a")
+	if got := w.timeLeft(epA); got != 30*time.Second {
+		t.Errorf("later, the window is open for %v, want 30s", got)
+	}
+}
+
 func TestStaticSecondaryIsNotInTheMetrics(t *testing.T) {
 	w := newZoneFixtureAt(t, feature.LiveTransfers-1)
 	w.do(webPool, wwwService, secondary, "drain endpoint/web/a", "wait 1m")

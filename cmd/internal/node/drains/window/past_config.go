@@ -58,7 +58,11 @@ func readPast(s *policy.State, after uint64, onTime bool) *pastConfig {
 		state: s, ttls: map[string]uint32{}, zones: map[string]map[dnszone.Name]bool{}, templateEdited: never, editsOmitted: never,
 	}
 	for _, o := range s.Services.Refs {
-		p.addService(&o.Spec)
+		p.addService(&o.Spec, s.Feature)
+	}
+
+	if rise := s.Cluster.Raised; rise.Index > after {
+		p.addRise(rise, onTime)
 	}
 
 	s.Audit.Descend(auditlog.Key(math.MaxUint64), func(_ string, r auditlog.Record) bool {
@@ -84,9 +88,9 @@ func readPast(s *policy.State, after uint64, onTime bool) *pastConfig {
 // outlives reports whether an answer that stopped some time ago may still be cached.
 func outlives(ttl uint32, age time.Duration) bool { return time.Duration(ttl)*time.Second >= age }
 
-// addService notes the TTL and the zones with which a service serves its pools.
-func (p *pastConfig) addService(svc *policy.Service) {
-	ttl := uint32(svc.TTLRange(p.state.Feature).Max)
+// addService notes the TTL and the zones with which a service serves its pools at a feature level.
+func (p *pastConfig) addService(svc *policy.Service, level int) {
+	ttl := uint32(svc.TTLRange(level).Max)
 	p.longest = max(p.longest, ttl)
 
 	for pool := range p.state.PoolsOf(svc) {
@@ -103,6 +107,33 @@ func (p *pastConfig) addService(svc *policy.Service) {
 	}
 }
 
+// addRise notes the services to which a rise of the feature level gave a lower TTL, as if it had edited them.
+func (p *pastConfig) addRise(rise policy.LevelRise, onTime bool) {
+	var age time.Duration
+	if onTime {
+		age = time.Duration(p.state.Clock - rise.Clock)
+	}
+
+	for _, o := range p.state.Services.Refs {
+		if o.Spec.TTLRange(rise.From).Max > o.Spec.TTLRange(p.state.Feature).Max {
+			p.addFormerService(&o.Spec, rise.From, age)
+		}
+	}
+}
+
+// addFormerService notes a version of a service that was served at a feature level until some time ago.
+func (p *pastConfig) addFormerService(svc *policy.Service, level int, age time.Duration) {
+	if !outlives(uint32(svc.TTLRange(level).Max), age) {
+		return
+	}
+
+	p.addService(svc, level)
+	for name := range p.state.PoolsOf(svc) {
+		pool, _ := p.state.Pools.Get(name)
+		p.addPool(name, pool.Spec.Endpoints, age)
+	}
+}
+
 // addPool notes the endpoints that a pool had.
 func (p *pastConfig) addPool(name string, endpoints []policy.Endpoint, age time.Duration) {
 	for i := range endpoints {
@@ -116,24 +147,25 @@ func (p *pastConfig) addEntry(entry *auditlog.Entry, age time.Duration) {
 		p.editsOmitted = min(p.editsOmitted, age)
 	}
 
+	level := p.state.Feature
+	if rise := p.state.Cluster.Raised; entry.Index < rise.Index {
+		level = rise.From
+	}
+
 	for _, edit := range entry.Edits {
-		p.addEdit(edit, age)
+		p.addEdit(edit, level, age)
 	}
 }
 
-// addEdit notes the earlier value of an object, if it had one.
-func (p *pastConfig) addEdit(edit auditlog.Edit, age time.Duration) {
+// addEdit notes the earlier value of an object, if it had one. level is the feature level at the edit.
+func (p *pastConfig) addEdit(edit auditlog.Edit, level int, age time.Duration) {
 	decode := func(v any) bool { return json.Unmarshal(edit.Before, v) == nil }
 
 	switch kind, id, _ := strings.Cut(edit.Object, "/"); kind {
 	case "service":
 		var svc policy.Service
-		if decode(&svc) && outlives(uint32(svc.TTLRange(p.state.Feature).Max), age) {
-			p.addService(&svc)
-			for name := range p.state.PoolsOf(&svc) {
-				pool, _ := p.state.Pools.Get(name)
-				p.addPool(name, pool.Spec.Endpoints, age)
-			}
+		if decode(&svc) {
+			p.addFormerService(&svc, level, age)
 		}
 		p.addNames(id, &svc, age)
 	case "pool":
