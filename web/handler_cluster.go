@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/views/upgrade"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/async"
@@ -38,7 +39,8 @@ func (s *server) GetStats(c *gin.Context) {
 	s.writeJSON(c, http.StatusOK, stats)
 }
 
-// PreviewUpgrade responds with the controls whose clients UpgradeCluster would move.
+// PreviewUpgrade responds with the services whose answers UpgradeCluster would change, and the controls whose clients it
+// would move.
 func (s *server) PreviewUpgrade(c *gin.Context) {
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
@@ -51,7 +53,22 @@ func (s *server) PreviewUpgrade(c *gin.Context) {
 		s.writeError(c, err)
 		return
 	}
-	s.writeJSON(c, http.StatusOK, api.UpgradePreview{Level: feature.Latest, Warnings: append([]string{}, warnings...)})
+
+	services, err := upgrade.Preview(snap, s.cfg.Node.State(), feature.Latest)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	preview := api.UpgradePreview{Level: feature.Latest, Warnings: append([]string{}, warnings...)}
+	for _, svc := range services {
+		one := api.UpgradedService{Service: svc.ID}
+		for _, v := range svc.Changes {
+			one.Changes = append(one.Changes, api.UpgradeChange{Text: v.Text, Keep: v.Keep})
+		}
+		preview.Services = append(preview.Services, one)
+	}
+	s.writeJSON(c, http.StatusOK, preview)
 }
 
 // UpgradeCluster raises the cluster's feature level to that of this version.

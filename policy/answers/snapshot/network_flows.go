@@ -153,6 +153,22 @@ func totalWeight(level []choice) (total float64) {
 	return total
 }
 
+// AnswersLike reports whether every client gets the same records from two versions of a service, whatever their TTLs.
+func (svc *Service) AnswersLike(other *Service) bool {
+	for k := range policy.AnswerKinds {
+		if len(svc.outcomes[k]) != len(other.outcomes[k]) {
+			return false
+		}
+
+		for class := range svc.outcomes[k] {
+			if svc.outcomeHash(&svc.outcomes[k][class], k) != other.outcomeHash(&other.outcomes[k][class], k) {
+				return false
+			}
+		}
+	}
+	return svc.inside == nil || svc.inside.AnswersLike(other.inside)
+}
+
 // outcomeHash returns a hash of the records that an outcome gives each network. It ignores the order of choices, and
 // the names that decide nothing.
 func (svc *Service) outcomeHash(o *outcome, k policy.AnswerKind) uint64 {

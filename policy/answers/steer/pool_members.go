@@ -104,6 +104,12 @@ func (m *Member) Assume(status policy.Status) {
 	m.relapse = noRelapse
 }
 
+// AssumeResponsive is like [Member.Assume] for a member that fails its checks, but still responds.
+func (m *Member) AssumeResponsive() {
+	m.Assume(policy.Down)
+	m.measuredReach = policy.Responsive
+}
+
 // sameMember reports whether a and b are equal, comparing their remarks by value.
 func sameMember(a, b Member) bool {
 	if *a.Remarks == *b.Remarks {

@@ -121,6 +121,8 @@ type Route struct {
 //   - leader, warning: The leader changes.
 //   - config, warning: A change causes a [large loss of names](/docs/change/safety#refuse-large-deletions) (`names-lost`), or the names are
 //     back within the hour (`names-restored`).
+//   - config, warning: The [feature level](/docs/operate/upgrade#switch-on-the-new-features) is going to rise by itself, and
+//     will change the answers of some services (`upgrade`).
 //   - config, info: The configuration changes.
 //   - drill, warning: A drill ends without success, or recovery takes longer than the drill's target
 //     (`missed-rto`).

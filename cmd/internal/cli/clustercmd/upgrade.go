@@ -24,11 +24,13 @@ func clusterUpgradeCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 		Long: `Raise the cluster's feature level after you have upgraded every member.
 
 Until then, new features are rejected and data files keep their old format, so you can
-still downgrade any node. Afterwards you cannot. The command warns of each share or gradual
-drain whose clients the new level would move.
+still downgrade any node. Afterwards you cannot. The command first lists the services
+whose answers would change, with the settings that keep the old behaviour. With
+--dry-run -o json, it lists all of them.
 
 The cluster raises the level automatically once every member has run the new version for a
-day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.
+day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when. Receivers
+hear of those services beforehand.
 
 An edge that is off holds back no upgrade after meridian cluster confirm-stopped.`,
 		Example: "  meridian cluster upgrade --dry-run\n  meridian cluster upgrade",
@@ -56,13 +58,18 @@ An edge that is off holds back no upgrade after meridian cluster confirm-stopped
 				return nil
 			}
 
-			if f.Level < feature.GradualMoves && f.Able >= feature.GradualMoves { // only that level moves clients
-				preview, _, err := cmdutil.Decode[api.UpgradePreview](cmdutil.ReadResponse(conn.PreviewUpgrade(cmd.Context())))
-				if err != nil {
-					preview.Warnings = []string{"cannot tell whether the upgrade moves the clients of a share: " + err.Error()}
-				}
-				cmdutil.PrintWarnings(cmd.ErrOrStderr(), preview.Warnings)
+			preview, _, err := cmdutil.Decode[api.UpgradePreview](cmdutil.ReadResponse(conn.PreviewUpgrade(cmd.Context())))
+			switch {
+			case err != nil && dryRun.Enabled:
+				return fmt.Errorf("cannot tell which answers the upgrade changes: %w", err)
+			case err != nil:
+				preview.Warnings = []string{"cannot tell which answers the upgrade changes: " + err.Error()}
+			case g.Output == "table" && f.Able >= feature.SafeDefaults: // an older node lists no services
+				printUpgradedServices(cmd.OutOrStdout(), preview)
 			}
+
+			cmdutil.PrintWarnings(cmd.ErrOrStderr(), preview.Warnings)
+			dryRun.Services = append([]api.UpgradedService{}, preview.Services...)
 
 			call := func() (*http.Response, error) { return conn.UpgradeCluster(cmd.Context(), nil) }
 			what := fmt.Sprintf("feature level %d replaces level %d, and nodes can no longer be downgraded", f.Able, f.Level)

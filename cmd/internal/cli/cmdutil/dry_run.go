@@ -21,6 +21,8 @@ type DryRunner struct {
 	Enabled  bool
 	Validate func() error // optional: asks the API whether it would accept the request
 	Effects  []api.Effect // set by Validate, for structured output
+
+	Services []api.UpgradedService // of an upgrade, likewise
 }
 
 // AddDryRunFlag adds --dry-run to a command and returns the DryRunner that the flag enables.
@@ -94,7 +96,9 @@ func (d *DryRunner) Preview(cmd *cobra.Command, g *GlobalFlags, conn *Connection
 			Request *capturedRequest `json:"request"`
 			Touches []string         `json:"touches"`
 			Effects []api.Effect     `json:"effects,omitzero"`
-		}{true, sent, impact, d.Effects})
+
+			Services []api.UpgradedService `json:"services,omitzero"`
+		}{true, sent, impact, d.Effects, d.Services})
 		return true, cmp.Or(err, refusal)
 	}
 

@@ -59,6 +59,7 @@ type Notifier struct {
 	recovered     atomic.Bool  // the node started from a recovery, and Leaderless has yet to act on that
 	lastSave      atomic.Pointer[save]
 	resolutions   sync.Map // a message for each trigger
+	announced     uint64   // the index of the last announcement of a feature level; only ObserveState uses it
 
 	mu         sync.Mutex
 	notices    []notification.Notice // oldest first
@@ -138,6 +139,8 @@ func (n *Notifier) ObserveState(old, next *policy.State) {
 		n.mu.Unlock()
 		return
 	}
+
+	defer n.observeAnnouncement(next) // its preview must delay no other notice of this state
 
 	n.mu.Lock()
 	oldConds, ev, due := n.conds, n.evaluated, n.due

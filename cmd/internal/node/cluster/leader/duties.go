@@ -53,6 +53,7 @@ type Duties struct {
 	chases      atomic.Pointer[[]health.Chase]  // likewise
 	recoveredAt policy.Position                 // of the snapshot that they are from
 	down        downtimes                       // see RemoveVanished
+	announcer   announcer                       // see announceLevel
 	expiring    sync.Mutex                      // held during ExpireControls
 }
 
@@ -64,6 +65,7 @@ func (d *Duties) Steps() []timing.Step {
 	return []timing.Step{
 		{Interval: SlowTick, Do: d.maintainMembers},
 		{Interval: SlowTick, Do: d.maintainState},
+		{Interval: SlowTick, Do: d.raiseFeatureLevel},
 		{Interval: rampTick, Do: d.stepRamps},
 		{Interval: SlowTick, Do: d.findRecovered},
 		{Interval: SlowTick, Do: d.RemoveVanished},
@@ -98,7 +100,6 @@ func (d *Duties) handOverVerdicts(ctx context.Context) {
 func (d *Duties) maintainState(ctx context.Context) {
 	d.ExpireControls(ctx)
 	d.expireMeasurements(ctx)
-	d.raiseFeatureLevel(ctx)
 	d.RollCookies(ctx)
 	d.advanceCanaries(ctx)
 }

@@ -27,7 +27,7 @@ func (s *Snapshot) UpgradeWarnings(level int) (list []string, err error) {
 	seen := map[*atomic.Value]bool{}
 	for _, was := range s.Services.All() {
 		controls := slices.DeleteFunc(was.partialControls(), func(id string) bool { return examples[id] != "" })
-		if len(controls) > 0 && !seen[was.Common] && !was.answersLike(after.serviceByID(was.ID)) {
+		if len(controls) > 0 && !seen[was.Common] && !was.AnswersLike(after.serviceByID(was.ID)) {
 			for _, id := range controls {
 				examples[id] = was.ID
 			}
@@ -63,16 +63,4 @@ func (svc *Service) partialControls() (ids []string) {
 		}
 	}
 	return ids
-}
-
-// answersLike reports whether every client gets the same answers from two versions of a service with the same classes.
-func (svc *Service) answersLike(other *Service) bool {
-	for k := range policy.AnswerKinds {
-		for class := range svc.outcomes[k] {
-			if svc.outcomeHash(&svc.outcomes[k][class], k) != other.outcomeHash(&other.outcomes[k][class], k) {
-				return false
-			}
-		}
-	}
-	return svc.inside == nil || svc.inside.answersLike(other.inside)
 }

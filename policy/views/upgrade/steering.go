@@ -1,0 +1,185 @@
+package upgrade
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/answers/steer"
+	"github.com/meridian-gtm/meridian/policy/answers/whatif"
+)
+
+// A situation is one in which the answers of two worlds are compared.
+type situation struct {
+	text    string
+	differs func(was, is *world, id string) bool
+}
+
+// routing lists the situations in which something works. Only the first that shows a difference is reported, because
+// the later ones would repeat it.
+var routing = []situation{
+	{"some clients get other addresses at once", func(was, is *world, id string) bool {
+		return !was.service(id).AnswersLike(is.service(id))
+	}},
+	{"some clients get other addresses if IPv6 fails", func(was, is *world, id string) bool {
+		return !serviceIn(was.deadIPv6, id).AnswersLike(serviceIn(is.deadIPv6, id))
+	}},
+	{"some clients get other addresses after a failover", differsInFailovers},
+}
+
+var outage = situation{"clients get other addresses if every server fails its checks", differsInOutage}
+
+// A pin is a value that a service had by default at an earlier level.
+type pin struct {
+	text string
+	set  func(*policy.Service) // unless the service has a value of its own
+}
+
+var (
+	pinFamilies = pin{"families: together", func(svc *policy.Service) {
+		if svc.Families == "" {
+			svc.Families = "together"
+		}
+	}}
+	pinLastResort = pin{"lastResort: all", func(svc *policy.Service) {
+		if svc.LastResort == nil {
+			svc.LastResort = &policy.LastResort{Mode: policy.ResortAll}
+		}
+	}}
+
+	// remedies lists the sets of pins that are tried for a difference.
+	remedies = [][]pin{{pinLastResort}, {pinFamilies}, {pinFamilies, pinLastResort}}
+)
+
+// steeringChanges describes the changes in which endpoints a service's clients get.
+func (c *comparison) steeringChanges(id string) (list []Change, err error) {
+	differs := func(s situation) bool { return s.differs(c.was, c.is, id) }
+
+	var found []situation
+	if i := slices.IndexFunc(routing, differs); i >= 0 {
+		found = append(found, routing[i])
+	}
+	if differs(outage) {
+		found = append(found, outage)
+	}
+
+	for _, s := range found {
+		keep, err := c.remedy(s, id)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, Change{s.text, keep})
+	}
+
+	if svc := c.was.service(id); hasChoice(svc) {
+		list = append(list, c.usedMonitorChanges(svc)...)
+	}
+	return list, nil
+}
+
+// remedy returns the settings with which a service keeps its answers in a situation, or "" if there are none.
+func (c *comparison) remedy(s situation, id string) (string, error) {
+	for _, pins := range remedies {
+		var texts []string
+		for _, p := range pins {
+			texts = append(texts, p.text)
+		}
+
+		text := strings.Join(texts, " and ")
+		if c.pinned[text] == nil {
+			w, err := newWorld(c.is.now, withPins(c.is.now.State, pins))
+			if err != nil {
+				return "", err
+			}
+			c.pinned[text] = w
+		}
+
+		if !s.differs(c.was, c.pinned[text], id) {
+			return text, nil
+		}
+	}
+	return "", nil
+}
+
+// withPins returns s with some pins on every service.
+func withPins(s *policy.State, pins []pin) *policy.State {
+	pinned := s.Clone()
+	for id, o := range s.Services.All {
+		for _, p := range pins {
+			p.set(&o.Spec)
+		}
+		pinned.Services.Set(id, o)
+	}
+	return pinned
+}
+
+// maxFailovers is how many successive failovers of a service are compared.
+const maxFailovers = 3
+
+// differsInFailovers reports whether the answers differ once the endpoints that have the clients fail, then those that
+// have taken over, and so on.
+func differsInFailovers(was, is *world, id string) bool {
+	failed := map[string]policy.Status{}
+	_, served := was.answers(id, nil)
+	for range maxFailovers {
+		before := len(failed)
+		for _, pick := range served {
+			if len(was.monitorsOf(pick.Pool, pick.Member)) > 0 {
+				failed[pick.Pool.Members[pick.Member].ID] = policy.Down
+			}
+		}
+		if len(failed) == before {
+			break
+		}
+
+		var old []string
+		old, served = was.answers(id, whatif.Statuses(failed))
+		if now, _ := is.answers(id, whatif.Statuses(failed)); !slices.Equal(old, now) {
+			return true
+		}
+	}
+	return false
+}
+
+// differsInOutage reports whether the answers differ once every monitored endpoint is down, if one that the clients would
+// get is dead, and the others still respond.
+func differsInOutage(was, is *world, id string) bool {
+	dead := ""
+	assume := func(p *steer.Pool, i int) steer.Member {
+		m := p.Members[i]
+		switch {
+		case len(was.monitorsOf(p, i)) == 0 || m.Forced != "":
+		case m.ID == dead:
+			m.Assume(policy.Down)
+		default:
+			m.AssumeResponsive()
+		}
+		return m
+	}
+
+	_, served := was.answers(id, assume)
+	if len(served) > 0 {
+		dead = served[0].Pool.Members[served[0].Member].ID
+	}
+
+	old, _ := was.answers(id, assume)
+	now, _ := is.answers(id, assume)
+	return !slices.Equal(old, now)
+}
+
+// answers returns what a service's clients get under an assumption: in a form for comparisons, and as endpoints.
+func (w *world) answers(id string, assume whatif.Assumption) (lines []string, served []steer.Pick) {
+	n := 0
+	for a := range w.now.Assuming(w.service(id), assume) {
+		n++
+		for _, pick := range a.Picks {
+			lines = append(lines, fmt.Sprint(n, pick.Pool.Members[pick.Member].ID, " ", math.Round(pick.Probability*1e6)))
+		}
+		served = append(served, a.Picks...)
+	}
+
+	slices.Sort(lines)
+	return lines, served
+}

@@ -1,0 +1,57 @@
+package upgrade
+
+import (
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
+	"github.com/meridian-gtm/meridian/policy/answers/steer"
+	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+)
+
+// A world is one state, compiled.
+type world struct {
+	now      *snapshot.Snapshot
+	deadIPv6 *snapshot.Snapshot // with every further IPv6 address down
+}
+
+// newWorld compiles a state. prev may be nil.
+func newWorld(prev *snapshot.Snapshot, s *policy.State) (*world, error) {
+	now, err := prev.Replicated(s)
+	if err != nil {
+		return nil, err
+	}
+
+	w, failed := &world{now, now}, s.Clone()
+	for _, check := range s.AllChecks() {
+		if check.Address.Is6() {
+			failed.Verdicts.Set(check.ID, policy.Verdict{Check: check.ID, Status: policy.Down, Since: s.Clock, Revision: check.Revision, Ramp: 100})
+		}
+	}
+
+	if failed.Verdicts.Sum() != s.Verdicts.Sum() {
+		w.deadIPv6, err = now.Replicated(failed)
+	}
+	return w, err
+}
+
+// service returns a service that the state has.
+func (w *world) service(id string) *snapshot.Service { return serviceIn(w.now, id) }
+
+func serviceIn(snap *snapshot.Snapshot, id string) *snapshot.Service {
+	i, _ := snap.ServiceIndex(id)
+	return snap.Services.At(i)
+}
+
+// monitorsOf returns the names of the monitors that check member i of a pool.
+func (w *world) monitorsOf(p *steer.Pool, i int) []string {
+	spec := &w.now.State.Pools.Ref(p.Name).Spec
+	names, _ := spec.MonitorsOf(&spec.Endpoints[i]).Names()
+	return names
+}
+
+// ordinaryRecords returns the RRsets that a zone serves at a name besides the steered ones.
+func (w *world) ordinaryRecords(zone, name dnszone.Name) []dnszone.RRset {
+	if o, _ := w.now.Zone([]byte(zone.Key())).Owners.Get(name.Key()); o != nil {
+		return o.RRsets
+	}
+	return nil
+}
