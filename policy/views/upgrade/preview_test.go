@@ -20,10 +20,13 @@ const testPools = `
 monitors:
   - {name: plain, tcp: {port: 80}}
   - {name: pinned, tcp: {port: 80}, confirm: off, maxFailureRate: off}
+regions: [{name: us, place: {iata: IAD}}, {name: eu, place: {iata: FRA}}, {name: ap, place: {iata: SIN}}]
 pools:
-  - {name: us, monitor: pinned, endpoints: [{name: a, address: 192.0.2.1}]}
+  - {name: us, region: us, monitor: pinned, endpoints: [{name: a, address: 192.0.2.1}]}
   - {name: eu, monitor: pinned, endpoints: [{name: a, address: 192.0.2.2}]}
   - {name: plain, monitor: plain, endpoints: [{name: a, address: 192.0.2.3}]}
+  - {name: dual, region: eu, monitor: pinned, endpoints: [{name: a, addresses: [192.0.2.5, "2001:db8::5"]}]}
+  - {name: dual6, region: ap, monitor: pinned, endpoints: [{name: a, addresses: [192.0.2.6, "2001:db8::6"]}]}
   - {name: static, endpoints: [{name: a, address: 192.0.2.4}]}
 `
 
@@ -53,7 +56,7 @@ func stateWith(t testing.TB, text string, more ...change.Body) *policy.State {
 	apply(change.PutZone{Zone: z})
 	apply(change.PutConfig{Config: *doc})
 	for _, c := range s.AllChecks() {
-		s.Verdicts.Set(c.ID, policy.Verdict{Check: c.ID, Status: policy.Up, Revision: c.Revision, Ramp: 100})
+		s.Verdicts.Set(c.ID, policy.Verdict{Check: c.ID, Status: policy.Up, Revision: c.Revision, Ramp: 100, PassedIPv4: true, PassedIPv6: true})
 	}
 	for _, b := range more {
 		apply(b)
@@ -81,6 +84,15 @@ func TestPreview(t *testing.T) {
 		"a monitor": {
 			service: pinned + "steer: {failover: [{pool: plain}, {pool: eu}]}",
 			want:    []string{"confirm: 1s|confirm: off on the monitor", "maxFailureRate: 20%|maxFailureRate: off on the monitor"},
+		},
+		"IPv6 on the standby": {
+			service: pinned + "steer: {failover: [{pool: us}, {pool: dual}]}",
+			want:    []string{"other addresses at once|families: together", "every server fails|families: together"},
+		},
+		"explicit families": {service: pinned + "families: together, steer: {failover: [{pool: us}, {pool: dual}]}"},
+		"IPv6 on the second standby": {
+			service: pinned + "steer: {failover: [{pool: dual}, {pool: us}, {pool: dual6}]}",
+			want:    []string{"other addresses|families: together"},
 		},
 		"secondaries": {service: pinned + failover, more: transfer, want: []string{"begin to follow|"}},
 		"secondaries in a drain": {

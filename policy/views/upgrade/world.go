@@ -10,7 +10,7 @@ import (
 // A world is one state, compiled.
 type world struct {
 	now      *snapshot.Snapshot
-	deadIPv6 *snapshot.Snapshot // with every further IPv6 address down
+	deadIPv6 *snapshot.Snapshot // with the IPv6 addresses down that have probes of their own
 }
 
 // newWorld compiles a state. prev may be nil.
@@ -22,8 +22,9 @@ func newWorld(prev *snapshot.Snapshot, s *policy.State) (*world, error) {
 
 	w, failed := &world{now, now}, s.Clone()
 	for _, check := range s.AllChecks() {
-		if check.Address.Is6() {
-			failed.Verdicts.Set(check.ID, policy.Verdict{Check: check.ID, Status: policy.Down, Since: s.Clock, Revision: check.Revision, Ramp: 100})
+		if v, _ := s.Verdicts.Get(check.ID); check.Address.Is6() && v.Status == policy.Up {
+			v.Status = policy.Down // the rest records that the address has passed before
+			failed.Verdicts.Set(check.ID, v)
 		}
 	}
 
