@@ -164,7 +164,7 @@ func TestDrainWarnsOfClientsThatStay(t *testing.T) {
 		"steer: {pool: main}\n    lastResort: {pool: mixed}":                                                                      true,
 		"steer: {failover: [{pool: main}, {geo: [{match: {countries: [DE]}, pool: ipv4}], default: {pool: other}, fence: true}]}": true,
 	} {
-		_, addr := dualStackNode(t, service)
+		_, addr := dualStackNode(t, service+"\n    families: together")
 		for _, flags := range []string{"--dry-run", "--in 1h", ""} {
 			out, code := runLine(t, addr, "drain pool/main --reason x "+flags, "")
 			if code != 0 || strings.Contains(out, warning) != want {

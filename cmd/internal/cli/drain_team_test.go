@@ -250,7 +250,12 @@ func TestUndrainNamesEveryTarget(t *testing.T) {
 func TestVerdictOnTheLastIPv6Server(t *testing.T) {
 	t.Parallel()
 	n := newTeamNode(t)
-	n.run("apply -f -", strings.Replace(webtest.Document, "address: "+repaired, "addresses: ["+repaired+", '2001:db8::1']", 1), 0)
+	dualStack := strings.NewReplacer(
+		"address: "+repaired, "addresses: ["+repaired+", '2001:db8::1']",
+		"name: www.example.com\n", "name: www.example.com\n    families: independent\n",
+	)
+	n.run("apply -f -", dualStack.Replace(webtest.Document), 0)
+	n.SetVerdict("web-us-east/a@web#2001:db8::1", policy.Up)
 	n.SetVerdict("web-us-east/a@web", policy.Down)
 	n.drain(repaired)
 	n.run("drain az/us-east/a --reason x --require-safe --timeout 1ms", "", 0, "IPv6 clients return")

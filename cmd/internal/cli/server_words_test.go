@@ -174,10 +174,23 @@ func TestOutageOfOneFamilySaysSo(t *testing.T) {
 	s := newSmallTeam(t)
 	s.reads("server replace 192.0.2.71 192.0.2.71+2001:db8::71 --service one.example.com --no-probe", "Applied")
 	s.node.SetVerdict("one-us-east/server-1@one", policy.Up)
-	s.reads("drain 192.0.2.71 --reason patch", "give another server an IPv6 address")
+	s.node.SetVerdict("one-us-east/server-1@one#2001:db8::71", policy.Up)
 
 	s.fail("one-us-east/server-1@one")
 	s.reads("status", "one.example.com is down over IPv6")
+}
+
+func TestDrainOfTheOnlyIPv6StrandsNobody(t *testing.T) {
+	t.Parallel()
+	s := newSmallTeam(t)
+	s.reads("server replace 192.0.2.71 192.0.2.71+2001:db8::71 --service one.example.com --no-probe", "Applied")
+	s.node.SetVerdict("one-us-east/server-1@one", policy.Up)
+	s.node.SetVerdict("one-us-east/server-1@one#2001:db8::71", policy.Up)
+	s.reads("drain 192.0.2.71 --reason patch", "Drained")
+
+	if out, _ := runLine(t, s.addr, "status", ""); strings.Contains(out, "nowhere to go") {
+		t.Errorf("the clients use IPv4, but the status is\n%s", out)
+	}
 }
 
 func TestServerMayDieDuringItsReplacement(t *testing.T) {
@@ -202,7 +215,7 @@ func TestServerMayDieDuringItsReplacement(t *testing.T) {
 	}
 }
 
-// Without its only IPv6 address, a region loses all its clients, although its other server works.
+// Without its only IPv6 address, a region loses its IPv6 clients, although its other server works.
 func TestServerThatEmptiesItsRegionSaysSo(t *testing.T) {
 	t.Parallel()
 	s := newSmallTeam(t)
@@ -211,6 +224,8 @@ func TestServerThatEmptiesItsRegionSaysSo(t *testing.T) {
 	for _, name := range []string{"one", "two"} {
 		s.node.SetVerdict(name+"-us-east/server-1@"+name, policy.Up)
 		s.node.SetVerdict(name+"-eu-central/server-1@"+name, policy.Up)
+		s.node.SetVerdict(name+"-us-east/server-1@"+name+"#2001:db8::71", policy.Up)
+		s.node.SetVerdict(name+"-eu-central/server-1@"+name+"#2001:db8::73", policy.Up)
 	}
 
 	s.fail("one-us-east/server-1@one", "two-us-east/server-1@two")

@@ -78,6 +78,7 @@ type simService struct {
 	resort  *simPool   // the service's last resort, or nil
 	all     []*simPool // these, and the last resorts of branches
 	fenced  []*simPool // by the client's region; nil without a fence
+	follows bool       // it does not set families, so IPv6 follows IPv4
 	writers bool
 	minTTL  uint32
 }
@@ -289,7 +290,8 @@ func (d *simDraw) branch(svc *simService, pools []*simPool) string {
 func (d *simDraw) service() {
 	svc := &simService{name: fmt.Sprintf("s%d.example.com", len(d.services)), tree: slices.Clone(d.pools), all: slices.Clone(d.pools)}
 	d.Shuffle(len(svc.tree), func(i, j int) { svc.tree[i], svc.tree[j] = svc.tree[j], svc.tree[i] })
-	options := d.sometimes(4, "families: independent")
+	options := d.sometimes(4, "families: independent", "families: together")
+	svc.follows = options == ""
 	if d.IntN(4) == 0 {
 		last := len(svc.tree) - 1
 		svc.tree, svc.resort = svc.tree[:last], svc.tree[last]

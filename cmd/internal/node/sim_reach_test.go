@@ -247,7 +247,7 @@ func (j *simJudge) aliasServes(svc *simService, alias *simEndpoint, family int) 
 	if has == [2]bool{true, true} && svc.fenced != nil {
 		return false // the fenced branch may have only one family
 	}
-	return !has[1-family] || (has[family] && (family == 0 || (len(alias.pool.monitors) > 0 && alias.pool != svc.resort)))
+	return !has[1-family] || (has[family] && (family == 0 || (!svc.follows && len(alias.pool.monitors) > 0 && alias.pool != svc.resort)))
 }
 
 // checkReply checks what one client gets.
@@ -280,8 +280,14 @@ func (j *simJudge) checkReply(kind, from string, d *simExpectation, svc *simServ
 }
 
 // mayStayOnIPv4 reports whether a client may get no IPv6 address although good has one. While its A query gets a working
-// endpoint, it does not get the last resort, nor does it leave a region that has a hostname in reserve.
+// endpoint, it does not get the last resort, nor does it leave a region that has a hostname in reserve. By default, it
+// leaves no working endpoint without IPv6.
 func mayStayOnIPv4(d *simExpectation, svc *simService, good *simEndpoint) bool {
+	keepsClients := func(e *simEndpoint) bool { return !e.has[1] && !d.bad[e.index] }
+	if svc.follows && slices.ContainsFunc(svc.all, func(p *simPool) bool { return slices.ContainsFunc(p.endpoints, keepsClients) }) {
+		return true
+	}
+
 	var aliased [simMaxRegions]bool
 	for _, p := range svc.all {
 		for _, e := range p.endpoints {

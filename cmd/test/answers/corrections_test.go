@@ -31,11 +31,21 @@ var corrections = []correction{
 	{"A working last resort before failing endpoints", "2cb4030", func(d difference) bool {
 		return d.together() && d.failing(d.was.a+d.was.aaaa+d.was.txt) && d.hasResort(d.is.a+d.is.aaaa+d.is.txt)
 	}},
+	{"IPv6 never moves an IPv4 client", "93ab5853", func(d difference) bool {
+		return d.config.Services[0].Families == "" && d.has(policy.IPv4) && d.has(policy.IPv6)
+	}},
 }
 
 var endpointName = regexp.MustCompile(`p\d/e\d`)
 
 func (d difference) together() bool { return d.config.Services[0].Families != "independent" }
+
+// has reports whether some endpoint answers for an address family.
+func (d difference) has(family policy.AnswerKind) bool {
+	return slices.ContainsFunc(d.config.Pools, func(p policy.Pool) bool {
+		return slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return e.Has(family) })
+	})
+}
 
 // works reports whether an answer has endpoints, and none that is drained, or down in a pool that has no panic mode.
 func (d difference) works(answer string) bool {

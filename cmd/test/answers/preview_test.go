@@ -68,7 +68,7 @@ func (cl *cluster) mustApply(b change.Body) {
 
 // settle records the verdicts on one probe of every check.
 func (cl *cluster) settle() {
-	checks, report := cl.state.Checks(), health.VantageReport{Vantage: "n"}
+	checks, report := cl.state.AllChecks(), health.VantageReport{Vantage: "n"}
 	for _, c := range checks {
 		opinion := policy.Opinion{Key: c.Key, Status: policy.Up}
 		if cl.dead[c.Host] {

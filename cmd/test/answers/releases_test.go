@@ -87,6 +87,16 @@ func (d difference) explain(history []replies, releases []string) (names []strin
 	return append(names, later...), ok && laterOK
 }
 
+// withPassedAddresses records in s that every address with a check of its own has passed once, and returns s.
+func withPassedAddresses(s *policy.State) *policy.State {
+	for _, o := range s.Pools.Refs {
+		for _, id := range s.AddressCheckIDs(&o.Spec) {
+			s.Verdicts.Set(id, policy.Verdict{Check: id, Ramp: 100, PassedIPv4: true, PassedIPv6: true})
+		}
+	}
+	return s
+}
+
 // TestUpgradesMoveNobody compares the answers of each release with those of this version.
 // Every difference must belong to a correction that the changelog names.
 func TestUpgradesMoveNobody(t *testing.T) {
@@ -109,7 +119,7 @@ func TestUpgradesMoveNobody(t *testing.T) {
 		c, err := sc.config()
 		var now []string
 		if err == nil {
-			now = answersOf(t, sc.state(c, feature.Latest), table)
+			now = answersOf(t, withPassedAddresses(sc.state(c, feature.Latest)), table)
 			valid++
 		}
 

@@ -79,6 +79,14 @@ func TestE2EFlattenedHostname(t *testing.T) {
 	t.Parallel()
 	c := harness.NewCluster(t)
 	external := newFakeResolver(t)
+
+	// The name's IPv6 address must pass its probes to be served.
+	_, port, _ := net.SplitHostPort(c.Regions[0].Addr)
+	if ipv6, err := net.Listen("tcp", net.JoinHostPort("::1", port)); err == nil { // a machine without IPv6 cannot probe it, and serves it unchecked
+		defer ipv6.Close()
+		go func() { _ = http.Serve(ipv6, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})) }()
+	}
+
 	for _, p := range c.Nodes {
 		text, err := os.ReadFile(p.ConfigFile)
 		c.Must(err)

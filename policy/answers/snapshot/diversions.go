@@ -71,6 +71,10 @@ func (svc *Service) compareWith(tree *steer.Tree, found map[Site]*Diversion) {
 			}
 
 			now := &list[class]
+			if k == policy.IPv6 && now.tier == steer.Nothing && tree.FollowsIPv4() {
+				continue // these clients use IPv4, and are counted there
+			}
+
 			bands = tree.AppendBands(bands[:0], k, steer.Class{Orders: svc.classifier.orders[class]})
 			would := b.classOutcome(bands, k, nil)
 			clear(gains)

@@ -133,8 +133,8 @@ type Class struct {
 	skipIPv6From addressRank // if set, members whose IPv6 has this rank or a worse one count as having none
 	skipDonors   bool        // Galera donors count as having no records
 
-	ipv4     *Result          // if set, the A answer that the AAAA answer follows
-	onlyIPv6 map[*Member]bool // if not nil, all other members count as having no IPv6 address
+	ipv4     *Result         // if set, the A answer that the AAAA answer follows
+	onlyIPv6 map[string]bool // if not nil, the members with other IDs count as having no IPv6 address
 }
 
 // Evaluate returns the distribution of endpoints for a kind of answer and a class of clients.

@@ -23,7 +23,7 @@ func (t *Tree) following(class Class) Class {
 }
 
 // followIPv4 returns the IPv6 addresses of the destination of class.ipv4, or none if it has none in service. IPv6 is
-// steered by itself if that destination's IPv6 has failed, if only IPv6 is available, and for the clients of a pool that
+// steered by itself if that destination's IPv6 has failed, if only IPv6 is in service, and for the clients of a pool that
 // has only IPv6.
 func (t *Tree) followIPv4(f answerForm, class Class, trace *[]Step) Result {
 	v4, alone := class.ipv4, t.steerIPv6(f, class, nil)
@@ -33,12 +33,12 @@ func (t *Tree) followIPv4(f answerForm, class Class, trace *[]Step) Result {
 	there.onlyIPv6 = d.members
 	for _, p := range alone.Picks {
 		if p.inIPv6Pool() {
-			there.onlyIPv6[p.member()] = true
+			there.onlyIPv6[p.member().ID] = true
 		}
 	}
 
 	r := t.evaluateIPv6(f, there, nil)
-	onlyIPv6Left := len(v4.Picks) == 0 || (v4.Tier >= LastResort && alone.Tier < LastResort)
+	onlyIPv6Left := len(v4.Picks) == 0 || (alone.works() && !v4.canReplace(&alone))
 	failed := v4.works() && (len(r.Picks) > 0 || d.lostIPv6)
 	leaves := onlyIPv6Left || (!r.worksLike(v4) && (failed || slices.ContainsFunc(t.ownIPv6(f, class), Pick.inIPv6Pool)))
 
@@ -63,13 +63,13 @@ func (t *Tree) followIPv4(f answerForm, class Class, trace *[]Step) Result {
 
 // A destination describes the IPv6 side of the pools that an A answer leads to.
 type destination struct {
-	members  map[*Member]bool // those in the answer, and those that serve only IPv6 beside them
-	lostIPv6 bool             // a member that would serve IPv6 there is down, or its IPv6 is
+	members  map[string]bool // by ID: those in the answer, and those that serve only IPv6 beside them
+	lostIPv6 bool            // a member that would serve IPv6 there is down, or its IPv6 is
 }
 
 // destinationOf returns the destination of an A answer. Reserves belong to it only if the answer has reserves.
 func destinationOf(v4 *Result) destination {
-	d := destination{members: map[*Member]bool{}}
+	d := destination{members: map[string]bool{}}
 	seen := map[*Pool]bool{}
 	for _, p := range v4.Picks {
 		picked := p.member()
@@ -77,7 +77,7 @@ func destinationOf(v4 *Result) destination {
 			continue
 		}
 
-		d.members[picked] = true
+		d.members[picked.ID] = true
 		d.lostIPv6 = d.lostIPv6 || picked.addresses.ipv6 != addressWorks
 		if seen[p.Pool] {
 			continue
@@ -90,7 +90,7 @@ func destinationOf(v4 *Result) destination {
 				continue
 			}
 
-			d.members[m] = d.members[m] || !m.Has[policy.IPv4]
+			d.members[m.ID] = d.members[m.ID] || !m.Has[policy.IPv4]
 			standsBy := m.takesOver || picked.Primary // it would not serve beside the picked one if it were up
 			d.lostIPv6 = d.lostIPv6 || (m.Status == policy.Down && !standsBy)
 		}
@@ -99,7 +99,7 @@ func destinationOf(v4 *Result) destination {
 }
 
 // isElsewhere reports whether a member is outside the destination to which the class's AAAA answer is confined.
-func (c *Class) isElsewhere(m *Member) bool { return c.onlyIPv6 != nil && !c.onlyIPv6[m] }
+func (c *Class) isElsewhere(m *Member) bool { return c.onlyIPv6 != nil && !c.onlyIPv6[m.ID] }
 
 // worksLike reports whether an AAAA answer has endpoints whose IPv6 works, and ignores no verdict or drain that the A answer
 // respects.

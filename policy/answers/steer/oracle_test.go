@@ -608,7 +608,8 @@ func scaledUp(d map[endpoint]float64) map[endpoint]float64 {
 
 // oracleAnswer returns the distribution of the best level that has one, and that level.
 func oracleAnswer(w *world, svc *policy.Service, f policy.AnswerKind, orders map[string][]uint8) (map[endpoint]float64, int) {
-	if f == policy.IPv6 && svc.Families == "" {
+	hasOneFamily := func(e *policy.Endpoint) bool { return serves(e, policy.IPv4) != serves(e, policy.IPv6) }
+	if f == policy.IPv6 && svc.Families == "" && w.s.AnyEndpoint(svc, hasOneFamily) {
 		return oracleFollowing(w, svc, orders)
 	}
 	return oracleAmong(w, svc, f, orders, nil)
@@ -632,7 +633,7 @@ func oracleFollowing(w *world, svc *policy.Service, orders map[string][]uint8) (
 
 	v4, level4 := oracleAmong(w, svc, policy.IPv4, orders, nil)
 	alone, level6 := oracleAmong(w, svc, policy.IPv6, orders, nil)
-	if len(v4) == 0 || (level4 >= 4 && level6 < 4) {
+	if len(v4) == 0 || (works(alone, level6) && (level4 > max(level6, 3) || !works(v4, level4))) {
 		return alone, level6
 	}
 

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/answers/steer"
+	"github.com/meridian-gtm/meridian/policy/answers/whatif"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/model/tail"
 )
@@ -241,23 +242,33 @@ func (a *Assessment) AddDrainFacts(facts *tail.Facts, endpoints []string) {
 	}
 }
 
-// hasLastIPv6 reports whether one of some endpoints is down, and has an IPv6 address of a service that has no undrained one.
+// hasLastIPv6 reports whether one of some endpoints is down, and has an IPv6 address of a service that has no undrained one,
+// and would give it out if it were up.
 func (a *Assessment) hasLastIPv6(endpoints []string) bool {
-	drained := map[string]bool{}
+	up := map[string]policy.Status{}
 	for _, id := range endpoints {
-		drained[id] = true
+		up[id] = policy.Up
 	}
 
 	isDown := func(m steer.Member) bool {
-		return m.Status == policy.Down && m.Has[policy.IPv6] && !m.Alias && drained[m.ID]
+		return m.Status == policy.Down && m.Has[policy.IPv6] && !m.Alias && up[m.ID] == policy.Up
 	}
 	isSpare := func(m steer.Member) bool { return m.Has[policy.IPv6] && m.Drained == "" }
 	hasDown := func(p *steer.Pool) bool { return slices.ContainsFunc(p.Members, isDown) }
 	hasSpare := func(p *steer.Pool) bool { return slices.ContainsFunc(p.Members, isSpare) }
 
+	wouldReturn := func(svc *snapshot.Service) bool {
+		for answer := range a.snap.Assuming(svc, whatif.Statuses(up)) {
+			if answer.Kind == policy.IPv6 && answer.Has(whatif.Drained) {
+				return true
+			}
+		}
+		return false
+	}
+
 	seen := map[*atomic.Value]bool{} // identically steered services share it
 	for _, svc := range a.snap.Services.All() {
-		if !seen[svc.Common] && slices.ContainsFunc(svc.Pools(), hasDown) && !slices.ContainsFunc(svc.Pools(), hasSpare) {
+		if !seen[svc.Common] && slices.ContainsFunc(svc.Pools(), hasDown) && !slices.ContainsFunc(svc.Pools(), hasSpare) && wouldReturn(svc) {
 			return true
 		}
 		seen[svc.Common] = true

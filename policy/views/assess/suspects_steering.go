@@ -50,7 +50,7 @@ func (q search) spreadOf(svc *policy.Service, undone uint64) *spread {
 	for _, side := range q.models[undone].Sides(svc) {
 		for a := range side.Answers {
 			form := answerForm{a.Inside, a.Kind}
-			sp.stranded[form] = sp.stranded[form] || !a.Has(whatif.Works)
+			sp.stranded[form] = sp.stranded[form] || (!a.Has(whatif.Works) && !a.IPv4Only)
 			for i, pick := range a.Picks {
 				if i == 0 || pick.Pool != a.Picks[i-1].Pool {
 					share := a.Share(func(p *steer.Pool, _ int) bool { return p == pick.Pool })

@@ -7,7 +7,7 @@ export type Objection = Pick<Schemas['Trial'], 'summary' | 'checks'>
 // The write would be refused in the same way, and its error is shown at the right field.
 const refusals = ['invalid', 'stale', 'forbidden', 'unsafe', 'not-found']
 
-// A mistyped further address would be served unchecked, so the user is asked about it too.
+// A mistyped further address would never be served, so the user is asked about it too.
 const isFailedAddress = (c: Schemas['TrialCheck']) => c.result === 'failed' && c.check.includes('#')
 
 /** Whether some edits change what an existing endpoint answers with. That is served before its first probe. */
