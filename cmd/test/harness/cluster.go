@@ -171,6 +171,19 @@ func (c *Cluster) StartAndConfigure(monitor string, ttl int) {
 	Eventually(c.T, 60*time.Second, "every endpoint is up by the cluster's verdict", c.CheckHealthy)
 }
 
+// AwaitLevel waits until the first node is at a feature level or a higher one.
+func (c *Cluster) AwaitLevel(level int) {
+	c.T.Helper()
+	Eventually(c.T, time.Minute, fmt.Sprint("the cluster has feature level ", level), func() error {
+		var status struct{ Feature struct{ Level int } }
+		err := c.CallAPI(0, http.MethodGet, "/cluster", "", nil, &status)
+		if err == nil && status.Feature.Level < level {
+			err = fmt.Errorf("it has level %d", status.Feature.Level)
+		}
+		return err
+	})
+}
+
 // StartSingleNode starts a cluster of one node, and waits until that node leads.
 func StartSingleNode(t *testing.T) *Cluster {
 	t.Helper()

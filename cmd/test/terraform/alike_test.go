@@ -260,13 +260,7 @@ func TestEveryInterfaceBuildsTheSameService(t *testing.T) {
 
 	c := startCluster(t, 1, nil)
 	c.Must(c.CallAPI(0, http.MethodPut, "/zones/example.com", "text/dns", harness.DemoZone, nil))
-	harness.Eventually(t, time.Minute, "the cluster has the safe defaults", func() error {
-		var status struct{ Feature struct{ Level int } }
-		if err := c.CallAPI(0, http.MethodGet, "/cluster", "", nil, &status); err != nil || status.Feature.Level < feature.SafeDefaults {
-			return fmt.Errorf("its level is %d (%v)", status.Feature.Level, err)
-		}
-		return nil
-	})
+	c.AwaitLevel(feature.SafeDefaults)
 
 	death, brownout, standby := startPair(t), startPair(t), startPair(t)
 	cases := map[string]*pair{"death": death, "brownout": brownout, "standby": standby}
