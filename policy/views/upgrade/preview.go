@@ -13,7 +13,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
-	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 )
 
 // A Service is a service whose answers a level would change.
@@ -128,8 +127,12 @@ func (c *comparison) nameChanges(svc *policy.Service) (list []Change) {
 
 		kept := dnszone.Owner{RRsets: c.is.ordinaryRecords(z.Name, name)}
 		for _, set := range c.was.ordinaryRecords(z.Name, name) {
-			if kept.Find(set.Type) == nil {
-				add(fmt.Sprintf("the ordinary %s records at its name are hidden", zonefile.TypeString(set.Type)))
+			switch {
+			case kept.Find(set.Type) != nil:
+			case set.Type == dnszone.TypeAAAA:
+				add("the ordinary AAAA records at its name are hidden")
+			default:
+				add("some ordinary records at its name are hidden")
 			}
 		}
 
