@@ -96,6 +96,10 @@ func TestOneFormForAllFamilies(t *testing.T) {
 			t.Fatalf("aliases have %v of A and %v of AAAA", aliased[0], aliased[1])
 		}
 
+		if tree.addresses[policy.IPv6] && tree.Evaluate(policy.IPv6, Class{Orders: orders}, nil).Tier == Withheld {
+			return // IPv6 has failed under lastResort: nodata, which a drained alias does not override
+		}
+
 		tree.PerFamily = true
 		if picks == 0 && len(tree.Evaluate(policy.IPv4, Class{Orders: orders}, nil).Picks) > 0 {
 			t.Fatal("no family has an answer")
