@@ -69,14 +69,6 @@ func (s *Service) TTLRange(level int) TTL {
 // FixedTTL reports whether the service's TTL is a single value and not a range.
 func (s *Service) FixedTTL() bool { return s.TTL == nil || s.TTL.Fixed() }
 
-// LastResortAt returns the service's last resort, or the default at a feature level. nil means [ResortAll].
-func (s *Service) LastResortAt(level int) *LastResort {
-	if s.LastResort != nil || level < feature.SafeDefaults {
-		return s.LastResort
-	}
-	return &LastResort{Mode: ResortResponsive}
-}
-
 // ServicesByPool returns the sorted IDs of the services that use each pool.
 func (s *State) ServicesByPool() map[string][]string {
 	services := make(map[string][]string, s.Pools.Len())

@@ -282,6 +282,7 @@ type evaluation struct {
 	limit          resortLimit // at LastResort
 	withheld       bool        // a branch's lastResort is nodata
 	overrideResort bool        // at LastResort: a safety rule overrides lastResort and serves all undrained members
+	skipsResorts   bool        // it finds out how well the branches' own members respond
 	trace          *[]Step
 }
 

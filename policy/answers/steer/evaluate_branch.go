@@ -11,9 +11,13 @@ import (
 // the branch is unavailable, and sums to less than 1 if it sheds clients. need is the minimum time until the result can
 // change, or 0.
 func (e *evaluation) branch(n *Node, k policy.AnswerKind) (shares []Share, need units.Duration) {
+	if e.skipsResorts {
+		return e.branchWithoutResort(n, k)
+	}
 	if e.tier == LastResort && n.Resort != nil && !e.overrideResort {
 		return e.resort(n, k)
 	}
+
 	shares, need = e.branchWithoutResort(n, k)
 	if len(shares) == 0 && e.tier >= LastResort && n.Resort != nil && n.Resort.Branch != nil {
 		shares, need = e.branch(n.Resort.Branch, k) // drained like everything else, but the only endpoints of this kind (I-01)

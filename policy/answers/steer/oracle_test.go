@@ -947,7 +947,7 @@ func drawOrders(t *rapid.T, s *policy.State, svc *policy.Service) (orders [][]ui
 // alwaysAnswers reports whether every client can reach all of a tree: it has no geo branch and only the default last
 // resort.
 func alwaysAnswers(n *Node) bool {
-	if n.Kind == "geo" || (n.Resort != nil && n.Resort.Mode != policy.ResortAll) {
+	if n.Kind == "geo" || (n.Resort != nil && n.Resort != defaultResort && n.Resort.Mode != policy.ResortAll) {
 		return false
 	}
 	return !slices.ContainsFunc(n.Children, func(c *Node) bool { return !alwaysAnswers(c) })

@@ -36,9 +36,13 @@ func (m *Member) reach() policy.Reach {
 }
 
 // mostResponsive returns the usual distribution of a branch among the members that probes get furthest with.
+//
+// The last resort of an inner branch counts as responsive if the user has asked for both. It does not for the default,
+// under which servers that all fail alike keep their clients.
 func (e *evaluation) mostResponsive(n *Node, k policy.AnswerKind) (shares []Share, need units.Duration) {
 	trial := *e
 	trial.trace = nil
+	trial.skipsResorts = n.Resort == defaultResort
 	for trial.limit.reach = policy.Responsive; trial.limit.reach > policy.Unreachable; trial.limit.reach-- {
 		if shares, _ := trial.branchWithoutResort(n, k); len(shares) > 0 {
 			break

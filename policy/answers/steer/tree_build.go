@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/geo"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/location"
 )
 
@@ -47,6 +48,9 @@ type Resort struct {
 	Mode   string // as in policy.LastResort
 	Branch *Node  // if not nil, the branch to serve instead
 }
+
+// defaultResort is the last resort of a tree that sets none at its root.
+var defaultResort = &Resort{Mode: policy.ResortResponsive}
 
 // Tree is a compiled steering tree.
 type Tree struct {
@@ -121,9 +125,12 @@ func Build(s *policy.Service, level int, pools func(name string) *Pool, template
 
 	t.Root = root
 	if root.Resort == nil {
-		if root.Resort, err = b.resort(s.LastResortAt(level), "", 1); err != nil {
+		if root.Resort, err = b.resort(s.LastResort, "", 1); err != nil {
 			return nil, err
 		}
+	}
+	if root.Resort == nil && level >= feature.SafeDefaults {
+		root.Resort = defaultResort
 	}
 
 	if t.families == "" && slices.ContainsFunc(t.Pools, func(p *Pool) bool { return p.legacyFamilies }) {
