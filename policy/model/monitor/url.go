@@ -3,7 +3,6 @@ package monitor
 import (
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"net/url"
 	"strconv"
@@ -54,17 +53,14 @@ func (c *HTTPCheck) normalize(defaultPort int) {
 		c.Port = 0
 	}
 	if c.Port != 0 && c.Host != "" {
-		c.Host = net.JoinHostPort(c.Host, strconv.Itoa(c.Port))
+		c.Host = c.Host + ":" + strconv.Itoa(c.Port)
 	}
 }
 
 // SplitHost returns the name in Host, and the port, which is "" if it has none.
 func (c *HTTPCheck) SplitHost() (name, port string) {
-	i := strings.LastIndexByte(c.Host, ':')
-	if _, _, err := net.SplitHostPort(c.Host); err != nil {
-		return c.Host, ""
-	}
-	return c.Host[:i], c.Host[i+1:]
+	port = (&url.URL{Host: c.Host}).Port()
+	return strings.TrimSuffix(c.Host, ":"+port), port
 }
 
 // ParseURL returns a monitor that has only the protocol, hostname, port and path of a URL. host is that hostname, or ""
