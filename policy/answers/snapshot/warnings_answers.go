@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/steer"
 	"github.com/meridian-gtm/meridian/policy/answers/whatif"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
@@ -41,9 +42,25 @@ func (set *AnswerSet) responseSize(name dnszone.Name) int {
 	return zonefile.AnswerSize("", name, dnszone.RRset{Type: set.Type, Data: set.Data})
 }
 
+// largestSets returns the service's answers, and those that its endpoints will give once all of their addresses pass.
+func (svc *Service) largestSets() []AnswerSet {
+	sets := slices.Clip(svc.Sets)
+	for _, pool := range svc.tree.Pools {
+		for i := range pool.Members {
+			for k := policy.IPv4; k <= policy.IPv6; k++ {
+				whole, served := pool.Answers[i].Find(k), steer.Pick{Pool: pool, Member: i}.Records(k)
+				if whole != nil && len(served.Data) < len(whole.Data) {
+					sets = append(sets, AnswerSet{Endpoints: []string{pool.Members[i].ID}, Type: whole.Type, Data: whole.Data})
+				}
+			}
+		}
+	}
+	return sets
+}
+
 // fitsUDPUnderAnyName reports whether sizeWarnings would be empty for every name. The longest leaves the least room.
 func (svc *Service) fitsUDPUnderAnyName() bool {
-	return !slices.ContainsFunc(svc.Sets, func(set AnswerSet) bool {
+	return !slices.ContainsFunc(svc.largestSets(), func(set AnswerSet) bool {
 		return set.responseSize(dnszone.Root)+dnszone.MaxNameLength-optRecord > maxPlainResponse
 	})
 }
@@ -52,9 +69,9 @@ func (svc *Service) fitsUDPUnderAnyName() bool {
 // clients can get only over TCP.
 func (svc *Service) sizeWarnings() (list []string) {
 	var truncated []string
+	sets := svc.largestSets()
 	for _, name := range svc.spec.Spec.Owners() {
-		for i := range svc.Sets {
-			set := &svc.Sets[i]
+		for _, set := range sets {
 			switch size, typ := set.responseSize(name), zonefile.TypeString(set.Type); {
 			case size > zonefile.MaxSafeResponse:
 				list = append(list, fmt.Sprintf("service %s: %s has %d %s records, giving a response of about %d bytes for %s; responses over %d need TCP, or are fragmented and may be lost (RFC 9715)",
