@@ -386,8 +386,11 @@ func TestPoolReturnsIfItsReplacementsBecomeAsBad(t *testing.T) {
 	})
 }
 
-func TestBrownoutIsFoundWithoutTheKeyOrConfirm(t *testing.T) {
-	plain := func(m *monitor.Monitor) { m.MaxFailureRate, m.Confirm = nil, 0 }
+func TestBrownoutIsFoundWithBothKeysOff(t *testing.T) {
+	plain := func(m *monitor.Monitor) {
+		m.MaxFailureRate, m.Confirm = nil, 0
+		m.MaxFailureRateOff, m.ConfirmOff = true, true
+	}
 	runBrownout(t, 0, 5, plain, func(b *brownout) {
 		b.fail(map[string]float64{"a": 0.3})
 		if _, ok := b.until(5*time.Minute, func() bool { return b.poolIncident().Unreliable() }); !ok || b.poolIncident().Avoided {

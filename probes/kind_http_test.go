@@ -289,7 +289,7 @@ func TestHTTPS(t *testing.T) {
 	wantError(t, probeOnce(t, newTarget(t, plain, monitor.Monitor{HTTPS: &monitor.HTTPCheck{}})), "not a TLS response")
 	silent := serveTCP(t, waitClosed)
 	m := monitor.Monitor{HTTPS: &monitor.HTTPCheck{}, Timeout: units.Duration(100 * time.Millisecond)}
-	wantError(t, probeOnce(t, newTarget(t, silent, m)), "timeout after 100ms")
+	wantErrorContaining(t, probeOnce(t, newTarget(t, silent, m)), "timeout after 100ms in the TLS handshake")
 }
 
 func BenchmarkHTTPProbe(b *testing.B) {

@@ -22,7 +22,7 @@ func TestFromServerToVerdict(t *testing.T) {
 		}
 	})
 	c := newTarget(t, at, monitor.Monitor{
-		HTTP: &monitor.HTTPCheck{}, Interval: units.Duration(20 * time.Millisecond), Timeout: units.Duration(10 * time.Second), Fall: 3, Rise: 2,
+		HTTP: &monitor.HTTPCheck{}, Interval: units.Duration(20 * time.Millisecond), Timeout: units.Duration(10 * time.Second), ConfirmOff: true,
 	}).Check
 	c.Revision = 1
 

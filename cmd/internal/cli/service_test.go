@@ -46,7 +46,7 @@ func TestCreateCommands(t *testing.T) {
 	run(create+"v6.gtm.example.org --dry-run --server fra=192.0.2.11,2001:db8::1",
 		cmdutil.ExitOK, "write 192.0.2.11+2001:db8::1, so that one drain")
 	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1+192.0.2.11", cmdutil.ExitOK,
-		"addresses: [192.0.2.11, ", "lastResort: responsive")
+		"addresses: [192.0.2.11, ", "host: www.example.org}, interval: 5s}")
 	run(create+"v6.gtm.example.org --server fra=192.0.2.11+lb.example.net", cmdutil.ExitError, `"lb.example.net" is not an IP address`)
 	run(create+"v6.gtm.example.org --server fra=2001:db8::1+192.0.2.10", cmdutil.ExitError, "192.0.2.10 is listed twice")
 	run(create+"gtm.example.org --dry-run --server fra=ns1.gtm.example.org", cmdutil.ExitOK, "resolve: flatten")
@@ -124,7 +124,7 @@ pools: [{name: p, monitor: short, endpoints: [{name: a, address: 192.0.2.1}]}]
 		times   int
 	}{{"plan", 1}, {"apply", 1}, {"apply", 0}} {
 		out, _ := runLine(t, s.URL, step.command+" -f -", doc)
-		for _, text := range []string{"note: monitor short takes up to 35s", "192.0.2.1; set https.host"} {
+		for _, text := range []string{"note: monitor short takes up to 21s", "192.0.2.1; set https.host"} {
 			if strings.Count(out, text) != step.times {
 				t.Errorf("%s should say %q %d times:\n%s", step.command, text, step.times, out)
 			}
