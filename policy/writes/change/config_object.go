@@ -87,8 +87,13 @@ func (b PutObject) apply(tx *txn) error {
 	if err := tx.finishConfig(before, b.Config.Services, changed, b.Force); err != nil {
 		return tx.relativizeProblems(kind, name, err)
 	}
-	if changed == 0 {
+	switch {
+	case changed > 0:
+	case tx.Zones.Sum() == before.Zones.Sum():
 		tx.outcome.Revision = rev
+	default: // only records were replaced, and the caller takes that revision for the object's
+		object, _, _ := kind.Get(tx.State, name)
+		kind.Set(tx.State, name, object, tx.Revision)
 	}
 
 	tx.preventPruning(kind, name)

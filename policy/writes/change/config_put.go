@@ -82,7 +82,11 @@ func (b PutConfig) apply(tx *txn) error {
 func (tx *txn) finishConfig(before *policy.State, given []policy.Service, changed int, force bool) error {
 	if changed == 0 {
 		tx.outcome.Revision = tx.ConfigRevision
-		return tx.replaceUnsteered(before, given)
+		err := tx.replaceUnsteered(before, given)
+		if tx.Zones.Sum() != before.Zones.Sum() {
+			tx.ConfigRevision = tx.Revision
+		}
+		return err
 	}
 	tx.bumpRevision()
 	if err := tx.validateConfig(before, true, force); err != nil {

@@ -23,8 +23,13 @@ func (tx *txn) checkUnsteered(before *policy.State) error {
 	var p apierr.Problems
 	kind := apierr.Invalid
 	for _, set := range tx.editableIPv6(impact.NewlyUnsteered(before, tx.State)) {
+		existed := hasRRset(before, set.Zone, set.Name, dnszone.TypeAAAA)
+		if existed && tx.keepsPools(before, set) {
+			continue
+		}
+
 		err := message.Errorf("service %s has only IPv4 servers, so the clients of the AAAA records of %s in zone %s would never fail over", set.Service, set.Name, set.Zone)
-		if hasRRset(before, set.Zone, set.Name, dnszone.TypeAAAA) {
+		if existed {
 			p.Append(recordsInWay("", message.Errorf("%v; give its servers their IPv6 addresses, or let those clients use IPv4", err)))
 		} else {
 			kind = apierr.Conflict
@@ -39,6 +44,14 @@ func (tx *txn) checkUnsteered(before *policy.State) error {
 		return refused.errorf("%s", p[0].Text())
 	}
 	return apierr.New(kind, message.Sprintf("the change would leave IPv6 clients unsteered"), p...)
+}
+
+// keepsPools reports whether the service of a set had that name and the same pools before. Then servers have arrived in
+// empty pools, and refusing them would leave the service without an answer.
+func (tx *txn) keepsPools(before *policy.State, set policy.UnsteeredSet) bool {
+	was, is := before.Services.Ref(set.Service), tx.Services.Ref(set.Service)
+	return was != nil && slices.Contains(was.Spec.Owners(), set.Name) &&
+		slices.Equal(slices.Sorted(before.PoolsOf(&was.Spec)), slices.Sorted(tx.PoolsOf(&is.Spec)))
 }
 
 // replaceUnsteered deletes the AAAA records beside services with only IPv4, if the change asks for that: those that the

@@ -2,6 +2,7 @@ package change
 
 import (
 	"net/netip"
+	"strings"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -57,12 +58,14 @@ func TestNoEditLeavesIPv6Unsteered(t *testing.T) {
 	cl.accept(addAAAA("shop.example.com"))
 	cl.reject(apierr.Invalid, replace, serviceAt("shop.example.com"))
 
-	// The first server of an empty pool decides the family.
+	cl.reject(apierr.Conflict, leaveOut, PutDraft{Title: "IPv6", Body: mustEncodeBody(t, Batch{[]Part{{Body: addAAAA("www.example.com")}}})})
+
+	// A service without servers has no family yet.
 	empty := policy.Pool{Name: "fleet", Region: "us", Owner: new("autoscaler")}
 	service := policy.Service{Name: name("shop.example.com"), Steer: policy.Steering{Pool: "fleet"}}
 	cl.accept(PutConfig{Config: policy.Config{Pools: []policy.Pool{empty}, Services: []policy.Service{service}}, Merge: true})
 	first := PutEndpoint{Pool: "fleet", Endpoint: policy.Endpoint{Name: "a", Address: netip.MustParseAddr("192.0.2.50")}}
-	cl.reject(apierr.Invalid, replace, first)
+	cl.reject(apierr.Invalid, replace, serviceAt("shop.example.com")) // it would get other pools
 
 	first.ReplaceRecords = true
 	cl.accept(first)
@@ -98,6 +101,57 @@ func TestUnsteeredIPv6BlocksNothing(t *testing.T) {
 	checkUnsteeredNames(t, cl)
 	cl.accept(Rollback{Revision: old})
 	checkUnsteeredNames(t, cl, "shop.example.com", "www.example.com")
+
+	backup := restoreOf(t, cl.s, Backup{})
+	cl.accept(PutZone{zone(t, "example.com")})
+	cl.accept(backup)
+	checkUnsteeredNames(t, cl, "shop.example.com", "www.example.com")
+}
+
+func TestDynamicUpdateLeavesNoIPv6Unsteered(t *testing.T) {
+	cl := clusterWithGrant(t, "*.example.com").withLevel(feature.Unsteered)
+	cl.accept(poolAt("us", "192.0.2.1"))
+	cl.accept(serviceAt("shop.example.com"))
+
+	update := cl.dynamicUpdate("add shop AAAA")
+	update.Updates[0].Data = netip.MustParseAddr("2001:db8::7").AsSlice()
+	if got := AnswerTo(cl.apply(Change{Body: update})); got.Rcode != int(refused) || !strings.Contains(got.Reason, "never fail over") {
+		t.Errorf("got %+v, want REFUSED because the clients would never fail over", got)
+	}
+}
+
+func TestEmptyPoolRefillsBesideAAAA(t *testing.T) {
+	server := policy.Endpoint{Name: "a", Address: netip.MustParseAddr("192.0.2.50")}
+	empty := policy.Pool{Name: "fleet", Region: "us", Owner: new("autoscaler")}
+	service := policy.Service{Name: name("shop.example.com"), Steer: policy.Steering{Pool: "fleet"}}
+
+	for _, refill := range []Body{
+		PutEndpoint{Pool: "fleet", Endpoint: server},
+		PutObject{Config: policy.Config{Pools: []policy.Pool{*empty.WithEndpoint(server)}}},
+	} {
+		cl := startIPv4Cluster(t).withLevel(feature.Unsteered)
+		cl.accept(PutConfig{Config: policy.Config{Pools: []policy.Pool{empty}, Services: []policy.Service{service}}, Merge: true})
+		cl.accept(addAAAA("shop.example.com"))
+		cl.accept(refill)
+		checkUnsteeredNames(t, cl, "shop.example.com")
+	}
+}
+
+func TestReplacingOnlyRecordsReportsItsRevision(t *testing.T) {
+	object := replacing(serviceAt("shop.example.com"))
+	for _, b := range []Body{object, PutConfig{Config: object.Config, Merge: true, RecordOptions: object.RecordOptions}} {
+		cl := startIPv4Cluster(t)
+		cl.accept(serviceAt("shop.example.com"))
+		cl.accept(addAAAA("shop.example.com"))
+		cl.withLevel(feature.Unsteered)
+
+		revision := cl.accept(b).Revision
+		mustEqual(t, "the revision of "+KindOf(b), revision, cl.s.Revision)
+		mustEqual(t, "the revision of its repetition", cl.acceptChange(Change{Body: b, IfMatch: &revision}).Revision, revision)
+
+		cl.acceptChange(cl.undoOf(revision))
+		checkUnsteeredNames(t, cl, "shop.example.com")
+	}
 }
 
 func TestServiceWithOnlyIPv6KeepsARecords(t *testing.T) {
