@@ -91,12 +91,14 @@ func TestFloodOfLargeResponsesIsBounded(t *testing.T) {
 		perSecond int
 		spares    bool // other networks still get large responses
 	}{
-		"one victim":                 {RateLimit{}, oneVictim, 250_000, true},
-		"one victim, no other limit": {RateLimit{ResponsesPerSecond: new(0)}, oneVictim, 250_000, true},
-		"one victim, the former key": {RateLimit{SignedBytesPerSecond: new(10_000)}, oneVictim, 10_000, true},
-		"many networks":              {RateLimit{}, nthNetwork, 5_000_000, false},
-		"the networks of one /48":    {RateLimit{}, oneSite, 5_000_000, false},
-		"only the node's budget":     {RateLimit{BytesPerSecond: new(0), NodeBytesPerSecond: new(70_000)}, nthNetwork, 70_000, false},
+		"one victim":                     {RateLimit{}, oneVictim, 250_000, true},
+		"one victim, no other limit":     {RateLimit{ResponsesPerSecond: new(0)}, oneVictim, 250_000, true},
+		"one victim, the former key":     {RateLimit{SignedBytesPerSecond: new(10_000)}, oneVictim, 10_000, true},
+		"one victim, that key lifted":    {RateLimit{SignedBytesPerSecond: new(0)}, oneVictim, 250_000, true},
+		"many networks, that key raised": {RateLimit{SignedBytesPerSecond: new(100_000_000)}, nthNetwork, 5_000_000, false},
+		"many networks":                  {RateLimit{}, nthNetwork, 5_000_000, false},
+		"the networks of one /48":        {RateLimit{}, oneSite, 5_000_000, false},
+		"only the node's budget":         {RateLimit{BytesPerSecond: new(0), NodeBytesPerSecond: new(70_000)}, nthNetwork, 70_000, false},
 	} {
 		c := newOfflineClient(t, test.limits)
 		if got, least := c.flood(seconds, test.from), seconds*test.perSecond; got < least || got > least+test.perSecond {
@@ -141,8 +143,8 @@ func TestByteBudgetSettings(t *testing.T) {
 		network, node int
 	}{
 		"lowered":    {RateLimit{BytesPerSecond: new(2000)}, 2000, 5_000_000},
-		"raised":     {RateLimit{SignedBytesPerSecond: new(100_000_000)}, 100_000_000, 2_000_000_000},
-		"lifted":     {RateLimit{SignedBytesPerSecond: new(0)}, 0, 0},
+		"raised":     {RateLimit{BytesPerSecond: new(100_000_000)}, 100_000_000, 2_000_000_000},
+		"lifted":     {RateLimit{BytesPerSecond: new(0)}, 0, 0},
 		"both names": {RateLimit{SignedBytesPerSecond: new(3000), BytesPerSecond: new(3000), NodeBytesPerSecond: new(0)}, 3000, 0},
 	} {
 		c := Config{RateLimit: test.limits}.WithDefaults()
@@ -155,7 +157,6 @@ func TestByteBudgetSettings(t *testing.T) {
 		"/bytesPerSecond":       {BytesPerSecond: new(1)},
 		"/signedBytesPerSecond": {SignedBytesPerSecond: new(-1)},
 		"/nodeBytesPerSecond":   {NodeBytesPerSecond: new(1)},
-		"former name":           {BytesPerSecond: new(2000), SignedBytesPerSecond: new(3000)},
 	} {
 		if err := (Config{RateLimit: limits}).Validate(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Validate() = %v, want an error with %q", err, want)

@@ -71,7 +71,9 @@ type RateLimit struct {
 	// BytesPerSecond is how many bytes per second one network may get in large responses: 2,000 to 100,000,000, or 0
 	// for no limit. Default `250000`.
 	BytesPerSecond *int `json:"bytesPerSecond,omitempty"`
-	// SignedBytesPerSecond is the former name of `bytesPerSecond`, with the same effect.
+	// SignedBytesPerSecond is deprecated. It gives signed responses that many bytes per second for each network, or 0 for
+	// no limit. If it is lower than the default of `bytesPerSecond`, it is that default too. If the two differ, signed
+	// responses draw on neither `bytesPerSecond` nor `nodeBytesPerSecond`.
 	SignedBytesPerSecond *int `json:"signedBytesPerSecond,omitempty"`
 	// NodeBytesPerSecond is how many bytes per second all networks together may get from this node in large responses:
 	// 2,000 to 2,000,000,000, or 0 for no limit. If you leave it out, it rises in proportion when you raise
@@ -95,8 +97,9 @@ type ChaosConfig struct {
 // maxExemptNetworks bounds the list that is scanned for each query.
 const maxExemptNetworks = 100
 
-// The default and the largest bytes per second of one network, and how many networks' worth a node has.
+// The least, the default and the largest bytes per second of one network, and how many networks' worth a node has.
 const (
+	minBytes            = 2000
 	defaultNetworkBytes = 250_000
 	maxNetworkBytes     = 100_000_000
 	networksPerNode     = 20
@@ -126,7 +129,10 @@ func (c Config) WithDefaults() Config {
 	setDefault(&c.RateLimit.ResponsesPerSecond, new(500))
 	setDefault(&c.RateLimit.Slip, new(1))
 	setDefault(&c.RateLimit.Amplification, new(4))
-	setDefault(&c.RateLimit.BytesPerSecond, cmp.Or(c.RateLimit.SignedBytesPerSecond, new(defaultNetworkBytes)))
+	if signed := c.RateLimit.SignedBytesPerSecond; signed != nil && *signed >= minBytes && *signed < defaultNetworkBytes {
+		setDefault(&c.RateLimit.BytesPerSecond, signed)
+	}
+	setDefault(&c.RateLimit.BytesPerSecond, new(defaultNetworkBytes))
 	setDefault(&c.RateLimit.NodeBytesPerSecond, new(defaultNodeBytes(*c.RateLimit.BytesPerSecond)))
 	c.Signing.setDefaults()
 
@@ -203,13 +209,6 @@ func validateListen(problems *apierr.Problems, at string, list []string, forbidd
 
 // validate adds the invalid rate limit settings to problems. Defaults must have been applied.
 func (r RateLimit) validate(problems *apierr.Problems) {
-	bytesAt := "/dns/rateLimit/bytesPerSecond"
-	if former := r.SignedBytesPerSecond; former != nil && *former == *r.BytesPerSecond {
-		bytesAt = "/dns/rateLimit/signedBytesPerSecond"
-	} else if former != nil {
-		problems.Add("/dns/rateLimit/signedBytesPerSecond", "this is the former name of bytesPerSecond, which has another value; remove it")
-	}
-
 	for _, field := range []struct {
 		at          string
 		v           int
@@ -218,8 +217,9 @@ func (r RateLimit) validate(problems *apierr.Problems) {
 		{"/dns/rateLimit/responsesPerSecond", *r.ResponsesPerSecond, 1, 1_000_000},
 		{"/dns/rateLimit/slip", *r.Slip, 1, 10},
 		{"/dns/rateLimit/amplification", *r.Amplification, 3, 100},
-		{bytesAt, *r.BytesPerSecond, 2000, maxNetworkBytes},
-		{"/dns/rateLimit/nodeBytesPerSecond", *r.NodeBytesPerSecond, 2000, networksPerNode * maxNetworkBytes},
+		{"/dns/rateLimit/bytesPerSecond", *r.BytesPerSecond, minBytes, maxNetworkBytes},
+		{"/dns/rateLimit/signedBytesPerSecond", *cmp.Or(r.SignedBytesPerSecond, new(0)), minBytes, maxNetworkBytes},
+		{"/dns/rateLimit/nodeBytesPerSecond", *r.NodeBytesPerSecond, minBytes, networksPerNode * maxNetworkBytes},
 	} {
 		if field.v != 0 {
 			validateRange(problems, field.at, field.v, field.least, field.most)

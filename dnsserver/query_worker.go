@@ -193,7 +193,11 @@ func (w *worker) slipOrDrop(dst, out []byte) []byte {
 // limitAmplified returns out, an amplified response, or a smaller one if the client's network or the node has used up its
 // bytes per second.
 func (w *worker) limitAmplified(dst, out []byte) []byte {
-	if w.server.amplifiedBytes.Take(w.request.Client, w.now, len(out)-len(dst)) {
+	budget := w.server.amplifiedBytes
+	if w.responder.Signed() {
+		budget = w.server.signedBytes
+	}
+	if budget.Take(w.request.Client, w.now, len(out)-len(dst)) {
 		return out
 	}
 

@@ -33,7 +33,8 @@ type Server struct {
 	epoch           time.Time // origin of monotonic timestamps
 	limiter         *limit.Limiter
 	amplifiedBytes  *limit.ByteLimiter
-	exemptFirstByte [256]bool // first bytes of the exempt IPv4 networks
+	signedBytes     *limit.ByteLimiter // amplifiedBytes, unless signed responses have a budget of their own
+	exemptFirstByte [256]bool          // first bytes of the exempt IPv4 networks
 	cookies         atomic.Pointer[cookie.Keys]
 	silent          atomic.Bool
 	withheld        atomic.Bool
@@ -70,6 +71,10 @@ func New(config Config, sockets *Sockets, log *slog.Logger, reg prometheus.Regis
 		s.limiter = limit.New(n)
 	}
 	s.amplifiedBytes = limit.NewByteLimiter(*s.config.RateLimit.BytesPerSecond, *s.config.RateLimit.NodeBytesPerSecond)
+	s.signedBytes = s.amplifiedBytes
+	if n := s.config.RateLimit.SignedBytesPerSecond; n != nil && *n != *s.config.RateLimit.BytesPerSecond {
+		s.signedBytes = limit.NewByteLimiter(*n, defaultNodeBytes(*n))
+	}
 
 	for firstByte := range s.exemptFirstByte {
 		all := netip.PrefixFrom(netip.AddrFrom4([4]byte{byte(firstByte)}), 8)

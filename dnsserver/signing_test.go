@@ -157,3 +157,13 @@ func TestPresignerSignsAndRenewsApex(t *testing.T) {
 		t.Errorf("not valid at %v: %v", later, sig)
 	}
 }
+
+func TestSignedResponsesKeepTheirOwnBudget(t *testing.T) {
+	s := serveSignedZone(t, Config{RateLimit: RateLimit{SignedBytesPerSecond: new(0), BytesPerSecond: new(2000)}}, zonesign.DenialNSEC)
+	eventually(t, "large unsigned responses are truncated", func() bool { return s.queryFrom(t, "udp", "127.0.0.1", largeQuery()).Truncated })
+	for range 10 {
+		if s.querySigned(t, "udp", "big").Truncated {
+			t.Fatal("a signed response is truncated")
+		}
+	}
+}

@@ -21,6 +21,9 @@ func (r *Responder) amplificationLimit(limit int) int {
 	return min(limit, r.Amplification*(ipHeaders+len(r.req.Packet))-ipHeaders-1)
 }
 
+// Signed reports whether the last response has the signatures of a signed zone.
+func (r *Responder) Signed() bool { return r.hasSignedData && r.q.DO }
+
 // Shrink appends to dst a response that is not amplified, to replace the last one from Respond. It leaves out optional
 // records, and is truncated if that is not enough.
 func (r *Responder) Shrink(dst []byte) []byte { return r.respond(r.view, dst, r.req, true) }
