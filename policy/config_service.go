@@ -3,6 +3,7 @@ package policy
 import (
 	"encoding/json"
 	"iter"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -304,6 +305,10 @@ type SteeredNames struct {
 	Hosts map[string][]string `json:"hosts"` // the addresses and hostnames in each of those pools
 
 	FindsLoops bool `json:"findsLoops,omitempty"` // from feature.Unsteered, when all vantages do
+
+	// Ordinary lists, in order, the names below a wildcard service whose own records lead to one of its servers.
+	Ordinary   []string `json:"ordinary,omitempty"`
+	ReadsZones bool     `json:"-"` // Ordinary depends on the zones
 }
 
 // SteeredNames builds the index of all services.
@@ -321,7 +326,57 @@ func (s *State) SteeredNames() *SteeredNames {
 		}
 	}
 
+	if x.FindsLoops {
+		x.findOrdinary(s)
+	}
 	return x
+}
+
+// findOrdinary fills in Ordinary. It reads only the zones of wildcard services that have a hostname as a server.
+func (x *SteeredNames) findOrdinary(s *State) {
+	zones := map[*dnszone.Zone]bool{}
+	for _, o := range s.Services.Refs {
+		for _, name := range o.Spec.Owners() {
+			if strings.HasPrefix(name.String(), "*.") && s.AnyEndpoint(&o.Spec, func(e *Endpoint) bool { return e.Hostname != "" }) {
+				x.ReadsZones = true
+				if z := s.ZoneFor(name); z != nil {
+					zones[z] = true
+				}
+			}
+		}
+	}
+
+	for z := range zones {
+		for key, o := range z.Owners.All {
+			name := dnszone.NameOfKey(key).String()
+			pools, steered, exact := x.find(name)
+			if steered && !exact && slices.ContainsFunc(hostsIn(o.RRsets), func(host string) bool { return x.hasHost(pools, host) }) {
+				x.Ordinary = append(x.Ordinary, name)
+			}
+		}
+	}
+	slices.Sort(x.Ordinary)
+}
+
+// hostsIn returns the addresses and the CNAME targets in some record sets.
+func hostsIn(sets []dnszone.RRset) (hosts []string) {
+	for _, set := range sets {
+		for _, data := range set.Data {
+			switch set.Type {
+			case dnszone.TypeCNAME:
+				hosts = append(hosts, dnszone.NameFromRData(data).String())
+			case dnszone.TypeA, dnszone.TypeAAAA:
+				address, _ := netip.AddrFromSlice(data)
+				hosts = append(hosts, address.String())
+			}
+		}
+	}
+	return hosts
+}
+
+// hasHost reports whether one of some pools has a server with an address or a hostname.
+func (x *SteeredNames) hasHost(pools []string, host string) bool {
+	return slices.ContainsFunc(pools, func(pool string) bool { return slices.Contains(x.Hosts[pool], host) })
 }
 
 // hosts returns the host names and addresses of the pool's endpoints.
@@ -368,18 +423,13 @@ func (x *SteeredNames) find(host string) (pools []string, steered, exact bool) {
 // Loop returns the first name in a hostname's chain whose service has that hostname as a server, or "". The chain has the
 // hostname, the targets of its CNAME records, and then its addresses.
 //
-// A name below a wildcard may have ordinary records, so it counts only if it leads to a server of that service.
+// A name below a wildcard may have ordinary records, so it counts only if it leads to a server of that service, and is
+// not in Ordinary.
 func (x *SteeredNames) Loop(chain []string) string {
-	if x == nil || !x.FindsLoops {
-		return ""
-	}
-
 	for i, name := range chain {
 		pools, _, exact := x.find(name)
-		has := func(host string) bool {
-			return slices.ContainsFunc(pools, func(pool string) bool { return slices.Contains(x.Hosts[pool], host) })
-		}
-		if has(chain[0]) && (exact || (i+1 < len(chain) && has(chain[i+1]))) {
+		_, ordinary := slices.BinarySearch(x.Ordinary, name)
+		if x.hasHost(pools, chain[0]) && (exact || (!ordinary && i+1 < len(chain) && x.hasHost(pools, chain[i+1]))) {
 			return name
 		}
 	}

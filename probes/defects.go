@@ -43,9 +43,13 @@ type Lookups interface {
 const lookupTimeout = 4 * time.Second
 
 // lookUpAhead resolves the check's host before the probe's timeout begins, so that a slow resolver takes no time from the
-// server, and looks for a loop. It returns how long that took.
+// server, and looks for a loop. It returns how long that took, or 0 if the probe does not need the result.
 func (t *Target) lookUpAhead(ctx context.Context) time.Duration {
-	if _, err := netip.ParseAddr(t.pinned(t.Check.Host)); err == nil || t.lookups == nil {
+	if _, err := netip.ParseAddr(t.Check.Host); err == nil || t.lookups == nil {
+		return 0
+	}
+	if t.Check.Address.IsValid() {
+		t.loop = t.findPinnedLoop(ctx)
 		return 0
 	}
 

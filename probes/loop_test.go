@@ -2,6 +2,7 @@ package probes
 
 import (
 	"net"
+	"net/netip"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -16,6 +17,7 @@ func TestHostnameThatLeadsToItsOwnServiceFails(t *testing.T) {
 	for name, c := range map[string]struct {
 		aliases                []string
 		invert, oldLevel, loop bool
+		flattened              bool
 	}{
 		"no alias":                    {},
 		"another service":             {aliases: []string{"other.gtm.test", "backup.test"}},
@@ -24,6 +26,8 @@ func TestHostnameThatLeadsToItsOwnServiceFails(t *testing.T) {
 		"its wildcard":                {aliases: []string{"a.apps.test"}, loop: true},
 		"a record below its wildcard": {aliases: []string{"a.apps.test", "cdn.test"}},
 		"an inverted monitor":         {aliases: []string{"www.gtm.test"}, invert: true, loop: true},
+		"flattened":                   {aliases: []string{"www.gtm.test"}, flattened: true, loop: true},
+		"flattened, without a loop":   {aliases: []string{"cdn.test"}, flattened: true},
 		"an old level":                {aliases: []string{"www.gtm.test"}, oldLevel: true},
 	} {
 		p, err := New(Config{
@@ -39,6 +43,9 @@ func TestHostnameThatLeadsToItsOwnServiceFails(t *testing.T) {
 
 		check := newTarget(t, open, monitor.Monitor{TCP: &monitor.TCPCheck{}, Invert: c.invert}).Check
 		check.Host = "lb.test"
+		if c.flattened {
+			check.Address = netip.MustParseAddr("127.0.0.1")
+		}
 		p.SetChecks([]policy.Check{check})
 		if s := probeScheduled(t, p); s.OK == c.loop || s.Refused || foundLoop(&s) != c.loop {
 			t.Errorf("%s: got %+v, want a loop: %v", name, s, c.loop)

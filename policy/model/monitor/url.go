@@ -63,6 +63,30 @@ func (c *HTTPCheck) SplitHost() (name, port string) {
 	return strings.TrimSuffix(c.Host, ":"+port), port
 }
 
+// AskedName returns the DNS name in the monitor's host, or "" if it has none of its own.
+func (m *Monitor) AskedName() dnszone.Name {
+	var host string
+	switch {
+	case m.HTTPS != nil:
+		host = m.HTTPS.Host
+	case m.HTTP != nil:
+		host = m.HTTP.Host
+	case m.GRPC != nil:
+		host = m.GRPC.Host
+	}
+
+	host, _ = (&HTTPCheck{Host: host}).SplitHost()
+	if _, err := netip.ParseAddr(host); err == nil || strings.ContainsAny(host, "{[") {
+		return ""
+	}
+
+	name, err := dnszone.ParseName(host)
+	if err != nil {
+		return ""
+	}
+	return name
+}
+
 // ParseURL returns a monitor that has only the protocol, hostname, port and path of a URL. host is that hostname, or ""
 // if the URL has an address or nothing there. Errors do not quote the URL, which may hold a password.
 func ParseURL(text string) (m Monitor, host dnszone.Name, err error) {

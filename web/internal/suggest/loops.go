@@ -1,7 +1,6 @@
 package suggest
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -62,11 +61,8 @@ func (ed *editor) checkLoop(svc *policy.Service, host dnszone.Name) {
 func (ed *editor) checksHost(svc *policy.Service, host dnszone.Name) bool {
 	for pool := range ed.next.PoolsOf(svc) {
 		for _, name := range monitorsIn(ed.pool(pool)) {
-			m := &ed.next.Monitors.Ref(name).Spec
-			if check := cmp.Or(m.HTTPS, m.HTTP); check != nil {
-				if asked, _ := dnszone.ParseHostname(check.Host); asked == host {
-					return true
-				}
+			if ed.next.Monitors.Ref(name).Spec.AskedName() == host {
+				return true
 			}
 		}
 	}

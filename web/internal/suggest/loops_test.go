@@ -29,3 +29,26 @@ func TestServerMustNotLeadToItsService(t *testing.T) {
 	})
 	r.want(fmt.Sprint(err), "leads to service www.example.com")
 }
+
+func TestServerMustNotBeTheCheckedHost(t *testing.T) {
+	for _, host := range []string{"shop.example.org", "shop.example.org:81"} {
+		r := newRig(t, webOn81(host))
+		_, err := suggest.Edit(r.cluster(), outline("addServer www us=shop.example.org"))
+		r.want(fmt.Sprint(err), "would make a loop")
+	}
+}
+
+func TestOrdinaryRecordBelowWildcardIsNoLoop(t *testing.T) {
+	r := newRig(t, "pools: [{name: origin, region: us, endpoints: [{name: a, hostname: origin.apps.example.com}]}]\n"+
+		"services: [{name: '*.apps.example.com', steer: {failover: [{pool: origin}, {pool: api-us}]}}]")
+	loop := func(chain ...string) string { return r.cluster().State.SteeredNames().Loop(chain) }
+
+	if got := loop("origin.apps.example.com", "192.0.2.1"); got != "origin.apps.example.com" {
+		t.Errorf("without a record, the loop is at %q", got)
+	}
+
+	r.must("PUT /zones/example.com/rrsets/origin.apps.example.com/A", "application/json", `{"ttl":60,"records":["192.0.2.1"]}`)
+	if got := loop("origin.apps.example.com", "192.0.2.1"); got != "" {
+		t.Errorf("with a record, there is a loop at %s", got)
+	}
+}

@@ -3,8 +3,10 @@ package agent
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
 	"log/slog"
 	"slices"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/find"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/rpc"
@@ -38,6 +40,12 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, req rpc.Ass
 	digest := fmt.Sprintf("%x-%x-%x-%x-roles-failures-lookups", s.Epoch, s.ConfigRevision, s.Members.Sum(), s.Secrets.Sum())
 	if s.Feature >= feature.SafeDefaults { // the monitors' defaults depend on the level
 		digest += fmt.Sprint("-level", s.Feature)
+	}
+
+	if s.Feature >= feature.Unsteered {
+		if names := as.Vantage.SteeredIn(s).Ordinary; len(names) > 0 { // they change with the zones
+			digest += fmt.Sprintf("-%x", crc32.ChecksumIEEE([]byte(strings.Join(names, " "))))
+		}
 	}
 
 	list := as.Vantage.Checks(s)

@@ -7,11 +7,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// steeredCache keeps the index of steered names until the configuration changes. Only some probes need it, so it is built
-// on demand.
+// steeredCache keeps the index of steered names until what it was built from changes. Only some probes need it, so it is
+// built on demand.
 type steeredCache struct {
 	mu    sync.Mutex
 	key   [3]uint64
+	zones uint64 // the checksum of the zones
 	names *policy.SteeredNames
 }
 
@@ -19,8 +20,10 @@ type steeredCache struct {
 func (c *steeredCache) get(s *policy.State) *policy.SteeredNames {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if key := [3]uint64{s.Epoch, s.ConfigRevision, uint64(s.Feature)}; c.names == nil || c.key != key {
-		c.key, c.names = key, s.SteeredNames()
+
+	key, zones := [3]uint64{s.Epoch, s.ConfigRevision, uint64(s.Feature)}, s.Zones.Sum()
+	if c.names == nil || c.key != key || (c.names.ReadsZones && c.zones != zones) {
+		c.key, c.zones, c.names = key, zones, s.SteeredNames()
 	}
 	return c.names
 }
@@ -34,5 +37,5 @@ func (v *Vantage) SteeredIn(s *policy.State) *policy.SteeredNames { return v.ste
 // NeedsSteeredNames reports whether a check's probes use the index: they follow redirects, or look up a hostname.
 func NeedsSteeredNames(c policy.Check) bool {
 	_, notIP := netip.ParseAddr(c.Host)
-	return FollowsRedirects(c) || (notIP != nil && !c.Address.IsValid())
+	return FollowsRedirects(c) || notIP != nil
 }

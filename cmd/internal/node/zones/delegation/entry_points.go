@@ -2,14 +2,11 @@ package delegation
 
 import (
 	"maps"
-	"net"
-	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
-	"github.com/meridian-gtm/meridian/policy/model/monitor"
 )
 
 // entryKeys returns the sorted keys of the zones and hosts of the services that match, whether or not they lead here.
@@ -53,36 +50,11 @@ func poolHosts(s *policy.State, name string) (hosts []string) {
 	slices.Sort(monitors)
 	for _, name := range slices.Compact(monitors) {
 		o, _ := s.Monitors.Get(name)
-		if host := monitorHost(&o.Spec); host != "" {
-			hosts = append(hosts, host)
+		if host := o.Spec.AskedName(); host != "" {
+			hosts = append(hosts, host.String())
 		}
 	}
 	return hosts
-}
-
-// monitorHost returns the DNS name in a monitor's host, or "" if it has none of its own.
-func monitorHost(m *monitor.Monitor) string {
-	var host string
-	if m.HTTPS != nil {
-		host = m.HTTPS.Host
-	} else if m.HTTP != nil {
-		host = m.HTTP.Host
-	} else if m.GRPC != nil {
-		host = m.GRPC.Host
-	}
-
-	if bare, _, err := net.SplitHostPort(host); err == nil {
-		host = bare
-	}
-	if _, err := netip.ParseAddr(host); err == nil || strings.ContainsAny(host, "{[") {
-		return ""
-	}
-
-	n, err := dnszone.ParseName(host)
-	if err != nil {
-		return ""
-	}
-	return n.String()
 }
 
 // poolsOf returns the pools of the service with an ID, or none if there is no such service.
