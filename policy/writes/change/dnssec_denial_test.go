@@ -96,3 +96,12 @@ func TestDenialFollowsThePolicyBelowItsLevel(t *testing.T) {
 	cl.accept(policyWith("", 0))
 	mustEqual(t, "the kind", cl.signing("example.com").Denial, zonesign.DenialNSEC)
 }
+
+func TestUndoOfDenialNamedBelowItsLevel(t *testing.T) {
+	cl := startCluster(t).withLevel(feature.HashedNames - 1)
+	cl.accept(signWith("example.com", 1))
+	named := cl.accept(policyWith(zonesign.DenialNSEC3, 0)).Revision
+	cl.withLevel(feature.HashedNames)
+	cl.acceptChange(cl.undoOf(named))
+	mustEqual(t, "the kind", cl.signing("example.com").Denial, zonesign.DenialNSEC)
+}

@@ -34,13 +34,22 @@ func nextDenial(was *zonesign.Signing, p zonesign.Policy, level int) (denial, fo
 	return cmp.Or(p.Denial, was.Denial), was.FormerDenial
 }
 
+// firstFormerDenial returns the FormerDenial of a zone that starts to be signed. It is empty if the kind was named below
+// feature.HashedNames, or not at all.
+func firstFormerDenial(p zonesign.Policy, level int) zonesign.Denial {
+	if level < feature.HashedNames {
+		return ""
+	}
+	return p.Denial
+}
+
 // Revert is like [Configure], for a policy that an undo, a rollback or a restore brings back. If that names no kind of
 // denial, the zone returns to the kind that it had before one was named.
 func Revert(was *zonesign.Signing, z *dnszone.Zone, p zonesign.Policy, now LogPosition) *zonesign.Signing {
 	s := Configure(was, z, p, now)
 	s.FormerDenial = cmp.Or(was.FormerDenial, s.FormerDenial)
 	if p.Denial == "" && was.Policy.Denial != "" {
-		s.Denial = cmp.Or(s.FormerDenial, s.Denial)
+		s.Denial = cmp.Or(s.FormerDenial, legacyDenial(p))
 	}
 	return s
 }

@@ -51,6 +51,7 @@ func Import(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zonesign.
 // newSigning returns a zone's first Signing. A secondary zone that arrives signed starts on standby.
 func newSigning(z *dnszone.Zone, secondary bool, p zonesign.Policy, denial zonesign.Denial, keys []zonesign.Key, now LogPosition) (*zonesign.Signing, error) {
 	s := &zonesign.Signing{Zone: z.Name, Denial: denial, Policy: p, Steps: []zonesign.Step{stepSign}}
+	s.FormerDenial = firstFormerDenial(p, now.Level)
 	addKeys(s, keys, now)
 	s = Configure(s, z, p, now)
 
