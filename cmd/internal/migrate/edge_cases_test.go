@@ -232,7 +232,7 @@ func TestRoute53Details(t *testing.T) {
 }
 
 func TestRoute53RecordSetWithoutTTL(t *testing.T) {
-	for field, want := range map[string]uint32{`"TTL": null,`: policy.DefaultTTL, "": policy.DefaultTTL, `"TTL": 0,`: 0} {
+	for field, want := range map[string]uint32{`"TTL": null,`: 60, "": 60, `"TTL": 0,`: 0} {
 		r := importRoute53(t, `{"ResourceRecordSets": [
 {"Name": "example.com.", "Type": "SOA", "TTL": 900, "ResourceRecords": [{"Value": "ns.example.net. h.example.net. 1 2 3 4 5"}]},
 {"Name": "example.com.", "Type": "NS", "TTL": 900, "ResourceRecords": [{"Value": "ns.example.net."}]},

@@ -45,8 +45,8 @@ type recordSet struct {
 	copied bool // an alias that was replaced by its target's static records
 }
 
-// route53AliasTTL is the TTL that Route 53 gives an alias to a load balancer, in seconds.
-const route53AliasTTL = 60
+// route53TTL is the TTL, in seconds, where the export has none. Route 53 gives it to an alias to a load balancer.
+const route53TTL = 60
 
 // ttl returns the set's TTL. If it has none, that is 0 for an alias, which takes its target's, and otherwise the default.
 func (r *recordSet) ttl() uint32 {
@@ -56,7 +56,7 @@ func (r *recordSet) ttl() uint32 {
 	case r.AliasTarget != nil:
 		return 0
 	}
-	return policy.DefaultTTL
+	return route53TTL
 }
 
 // hasRoutingPolicy reports whether the set is one of several among which Route 53 chooses.
@@ -140,7 +140,7 @@ func Route53(f Route53Files) (*Result, error) {
 			continue
 		}
 		if t := r.treeForName(n); t != nil {
-			ttl := units.Seconds(cmp.Or(t.ttl, route53AliasTTL))
+			ttl := units.Seconds(cmp.Or(t.ttl, route53TTL))
 			first := r.sets[n][i]
 			r.addService(first.at, policy.Service{Name: n, TTL: r.serviceTTL(first.at, ttl, ttl), Steer: t.steer, Answers: t.answers})
 		}
@@ -173,7 +173,7 @@ func (r *route53Importer) noteUnusedFields(s *recordSet) {
 		{s.Failover != "" && s.Failover != "PRIMARY" && s.Failover != "SECONDARY", "has a Failover value other than PRIMARY or SECONDARY"},
 		{s.AliasTarget != nil && len(s.ResourceRecords) > 0, "has both an alias and values; the values are skipped"},
 		{s.AliasTarget == nil && len(s.ResourceRecords) == 0, "has a record set without values"},
-		{s.TTL == nil && s.AliasTarget == nil && len(s.ResourceRecords) > 0, fmt.Sprintf("has a record set without a TTL; the default of %d s is used", policy.DefaultTTL)},
+		{s.TTL == nil && s.AliasTarget == nil && len(s.ResourceRecords) > 0, fmt.Sprintf("has a record set without a TTL; the default of %d s is used", route53TTL)},
 		{s.HealthCheckId != "" && !s.needsService(), "has a health check but no routing policy; it stays a static record, unmonitored"},
 	} {
 		if c.is {
