@@ -7,8 +7,11 @@ import (
 
 // Answers reports whether any endpoint of a service can have an answer of kind k, whatever its health.
 func (s *State) Answers(svc *Service, k AnswerKind) bool {
-	return s.AnyEndpoint(svc, func(e *Endpoint) bool { return e.Has(k) || (e.Flattens() && k.IsAddress()) })
+	return s.AnyEndpoint(svc, func(e *Endpoint) bool { return e.CanAnswer(k) })
 }
+
+// CanAnswer reports whether the endpoint has an answer of kind k, or may get one from its flattened hostname.
+func (e *Endpoint) CanAnswer(k AnswerKind) bool { return e.Has(k) || (e.Flattens() && k.IsAddress()) }
 
 // Displaces reports whether a service takes the place of the records of kind k at its names. One with IPv4 servers
 // takes that of AAAA records too, because clients prefer those, and can do without them. The reverse does not hold, and

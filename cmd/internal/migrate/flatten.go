@@ -99,7 +99,7 @@ func (b *builder) dropUnsteered(s pendingService, pools []policy.Pool) {
 
 // answers reports whether any endpoint of some pools can have an answer of kind k.
 func answers(pools []policy.Pool, k policy.AnswerKind) bool {
-	has := func(e policy.Endpoint) bool { return e.Has(k) || (e.Flattens() && k.IsAddress()) }
+	has := func(e policy.Endpoint) bool { return e.CanAnswer(k) }
 	return slices.ContainsFunc(pools, func(p policy.Pool) bool { return slices.ContainsFunc(p.Endpoints, has) })
 }
 

@@ -89,7 +89,7 @@ func (tx *txn) answersOutside(s *policy.Service, typ uint16) bool {
 			return true
 		}
 		for k := range policy.AnswerKinds {
-			if k.Type() == typ && (e.Has(k) || (e.Flattens() && k.IsAddress())) {
+			if k.Type() == typ && e.CanAnswer(k) {
 				return true
 			}
 		}

@@ -62,7 +62,7 @@ func (tx *txn) newZoneUpdater(z *dnszone.Zone, records []UpdateRecord) *zoneUpda
 // steeredTypes returns the RR types that a service can answer with, whatever its health.
 func (tx *txn) steeredTypes(s *policy.Service) (types []uint16) {
 	for k := range policy.AnswerKinds {
-		if tx.AnyEndpoint(s, func(e *policy.Endpoint) bool { return e.Has(k) || (e.Flattens() && k.IsAddress()) }) {
+		if tx.Answers(s, k) {
 			types = append(types, k.Type())
 		}
 	}
