@@ -42,17 +42,6 @@ func objectLevel(s *policy.State, b Body) (level int) {
 	return 0
 }
 
-// documentLevel is like [policy.Config.Feature], but also covers the settings that lower levels refuse as invalid.
-func documentLevel(c *policy.Config) int {
-	level := c.Feature()
-	for i := range c.Monitors {
-		if c.Monitors[i].SetsUserAgent() {
-			level = max(level, feature.UserAgents)
-		}
-	}
-	return level
-}
-
 // CheckFeatureLevel returns an error if the body needs a feature level that the cluster has not enabled. An older node that finds
 // such a change in its log must stop, so code that proposes for an operator calls [CheckProposal] first. Only the node
 // that receives the write checks, and not the leader: the level only rises, so a node that lags may reject too much but

@@ -87,9 +87,7 @@ func (ed *editor) keepFamilies() {
 		case svc.Families != "":
 			ed.needForce("%s has families: together, so clients would avoid %s, which lacks IPv4 or IPv6; "+
 				"set families: independent on the service", id, brief(is))
-		default: // below feature.IPv4First
-			svc.Families = policy.FamiliesIndependent
-			ed.put("service", svc)
+		default:
 			separated = append(separated, id)
 		}
 	}
@@ -98,9 +96,7 @@ func (ed *editor) keepFamilies() {
 		ed.warn("only one region has IPv6 for %s, so IPv6 clients cannot fail over, and that region cannot be drained; "+
 			"add IPv6 in a second region", brief(lone))
 	}
-	if len(separated) > 0 {
-		ed.note("Sets families: independent on %s, so that regions with both IPv4 and IPv6 take no clients from the others.", brief(separated))
-	}
+	ed.separateFamilies(separated)
 }
 
 // hasIPv6InOneRegion reports whether exactly one of a service's several regions can answer IPv6 clients.

@@ -200,10 +200,8 @@ func (b *builder) addObjects(name, apex dnszone.Name, m monitor.Monitor, sites [
 		svc.Steer.Nearest = branches
 	}
 
-	// Below feature.IPv4First, regions with both families take all clients from the others. A hostname can gain or lose one.
-	dualStack := len(slices.DeleteFunc(slices.Clone(sites), (*site).lacksFamily))
-	if b.State.Feature < feature.IPv4First && ((dualStack > 0 && dualStack < len(sites)) || (flattens && len(sites) > 1)) {
-		svc.Families = policy.FamiliesIndependent
+	if b.State.Feature < feature.IPv4First {
+		separateMixedFamilies(&svc, sites, flattens)
 	}
 
 	// In other zones, the change itself is refused.
