@@ -132,7 +132,7 @@ function Facts({ service, ttl }: { service: Schemas['Service']; ttl?: number }) 
     ['TTL', <>{ttlText(service.ttl, defaults.ttl)}{ttl !== undefined && typeof service.ttl === 'object' && <Text span size="xs" c="dimmed"> now {ttl} s</Text>}</>],
     ['Each answer has', `${service.answers ?? 1} server${(service.answers ?? 1) === 1 ? '' : 's'}`],
     ['Sticky', service.sticky ? (typeof service.sticky === 'string' ? 'by client network' : `/${service.sticky.ipv4 ?? 24}, /${service.sticky.ipv6 ?? 56}`) : 'no'],
-    ['IPv4 and IPv6', service.families === 'independent' ? 'steered independently' : service.families ? 'steered together' : 'IPv6 follows IPv4'],
+    ['IPv4 and IPv6', service.families === 'independent' ? 'steered independently' : (service.families ?? defaults.families) ? 'steered together' : 'IPv6 follows IPv4'],
     ['Last resort', typeof last === 'object' ? 'a separate pool or branch' : { all: 'all servers', responsive: 'slow servers before dead ones', lastGood: 'last good answer', nodata: 'no records' }[last ?? defaults.lastResort]],
   ]
   if (ownerOf(service)) facts.push(['Managed by', ownerOf(service)])

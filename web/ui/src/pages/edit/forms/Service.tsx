@@ -36,6 +36,7 @@ const options: Spec[] = [
     label: 'IPv4 and IPv6',
     type: 'choice',
     hint: 'IPv6 follows IPv4',
+    legacyHint: 'Prefer regions with both',
     options: { together: 'Prefer regions with both', independent: 'Steer independently' },
   },
   lastResort,

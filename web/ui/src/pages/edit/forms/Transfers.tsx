@@ -1,6 +1,7 @@
 import { Alert, Group } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 
+import { safeDefaultsLevel } from '../../../api/defaults'
 import { get } from '../../../api/queries'
 import { NewKey } from '../../zones/KeyActions'
 import { useForm } from '../fields/context'
@@ -121,9 +122,17 @@ const transferOptions: Spec[] = [
   },
 ]
 
+/** Has an effect only below safeDefaultsLevel. */
+const followHealth: Spec = {
+  key: 'followHealth',
+  label: 'Pass automatic failovers and drains on to the secondaries',
+  type: 'flag',
+  help: 'If you leave this off, secondary nameservers keep sending clients to servers that are down or drained.',
+}
+
 export function ZoneTransferForm() {
   const at = '/zoneTransfers/0'
-  const { base, zones } = useForm()
+  const { base, zones, level } = useForm()
   const main: Spec[] = [
     { key: 'name', label: 'Name', hint: 'second-provider', required: true, fixed: !!base },
     {
@@ -144,6 +153,7 @@ export function ZoneTransferForm() {
       wide: true,
       help: 'Enter each as IP or IP:PORT, separated by commas. Meridian notifies these servers whenever a zone changes.',
     },
+    ...(level < safeDefaultsLevel ? [followHealth] : []),
   ]
   return (
     <>
