@@ -93,7 +93,7 @@ export function Sign({ status, etag }: Props) {
         label="Denial of existence"
         hint="This is how Meridian proves that a name does not exist. NSEC is the cheapest method, but lets anyone list the zone's names."
         options={denials}
-        value={body.denial ?? status.denial ?? 'nsec3'}
+        value={body.denial ?? (status.denial as typeof body.denial) ?? 'nsec3'}
         set={(denial) => setChosen({ ...chosen, denial })}
       />
     </ConfirmAction>
