@@ -91,5 +91,6 @@ services: [{name: v6.example.com, steer: {failover: [{pool: v6-us}, {pool: v6-eu
 	checkMention(t, r.send("POST", "/controls", `{"target":"pool/v6-us","action":"drain","reason":"test"}`).wantStatus(201), text, true)
 	for id := range r.node.State().Controls.All {
 		checkMention(t, r.call("GET", "/controls/"+id+"/verdict", ""), text, true)
+		checkMention(t, r.call("GET", "/controls/"+id+"/verdict", ""), `"unsteered"`, true)
 	}
 }

@@ -147,6 +147,7 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 
 	a.Verdict = renderVerdict(tail.Judge(traffic.query, evidence, limit, facts))
 	a.Verdict.Bypasses = slices.Concat(bypasses, unsteered)
+	a.Verdict.Unsteered = unsteered
 	a.Verdict.ServedThrough = twins.InUse[:min(len(twins.InUse), maxVerdictRows)]
 	a.Verdict.Skipped = off.render(state, skipped[:min(len(skipped), maxVerdictRows)], v.ID)
 

@@ -8055,6 +8055,7 @@ components:
         servedThrough: {type: array, items: {type: string}, description: Up to 200 undrained endpoints that services use and that have a drained address or host name.}
         skipped: {type: array, items: {$ref: '#/components/schemas/SwitchedOff'}, description: 'Up to 200 endpoints that the verdict leaves out, because they are down, show no traffic and are kept out by another drain, or by this one if a node reported at its shutdown that their traffic had left.'}
         bypasses: {type: array, items: {type: string}, description: 'The parts of `text` about hosts and zones that no longer lead to Meridian, and about ordinary address records at the name of a service. The drain does not move their clients. Such records keep `result` from being `safe`.'}
+        unsteered: {type: array, items: {type: string}, description: 'The parts of `bypasses` about ordinary address records. Their clients may still use the target.'}
         stillAnswering: {type: array, items: {type: string}, description: Up to 200 services that use the target and now answer with one of `servedThrough`.}
       examples: [{"result": "unknown", "text": "traffic not measured", "below": 0.01, "rows": [{"endpoint": "endpoint/web/a", "state": "unknown", "complete": false}]}]
     TrafficRow:
@@ -9346,6 +9347,7 @@ components:
         check: {type: string, description: 'For `updateService`: the new `https`, `http` or `tcp` URL to check.'}
         status: {type: string, description: 'With `check`: the HTTP status of a healthy server, or a list such as `200-204,301`. Without it, the monitor keeps its own.'}
         ttl: {type: integer, format: uint32, x-go-type: '*uint32', description: 'For `updateService`: the new TTL in seconds. A range keeps its minimum if it can.'}
+        replaceRecords: {type: boolean, description: 'For `addServer` and `replaceServer`: let a new address take the place of the records of its type at a service''s name.'}
         keepRecords: {type: boolean, description: 'For `deleteService`: write its current answers into the zone.'}
         force: {type: boolean, description: 'Allow changing objects that have an owner, and deleting many endpoints at once.'}
       examples: [{"action": "replaceServer", "address": "192.0.2.10", "newAddress": "192.0.2.20"}]

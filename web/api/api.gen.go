@@ -3058,6 +3058,9 @@ type DrainVerdict struct {
 
 	// Text The reasons in words.
 	Text string `json:"text"`
+
+	// Unsteered The parts of `bypasses` about ordinary address records. Their clients may still use the target.
+	Unsteered []string `json:"unsteered,omitempty,omitzero"`
 }
 
 // Drill A run of a plan.
@@ -3674,6 +3677,9 @@ type EditOutline struct {
 
 	// Pool For `addServer`: the pool to use, if the service has several in the region.
 	Pool string `json:"pool,omitempty,omitzero"`
+
+	// ReplaceRecords For `addServer` and `replaceServer`: let a new address take the place of the records of its type at a service's name.
+	ReplaceRecords bool `json:"replaceRecords,omitempty,omitzero"`
 
 	// Servers For `addServer`: the servers.
 	Servers []ServerOutline `json:"servers,omitempty,omitzero"`

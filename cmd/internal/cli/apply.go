@@ -80,6 +80,7 @@ meridian get KIND NAME -o yaml prints it.
 
 A service cannot share its name with a CNAME, or with records of a type that it answers.
 --replace-records deletes those in the same revision, so the name never stops resolving.
+For a service with IPv4 servers, it deletes AAAA records too.
 
 With --probe, the nodes first try the new and changed health checks, or a sample of 20.
 Nothing changes if one fails whose server would get clients.

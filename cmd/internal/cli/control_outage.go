@@ -47,6 +47,8 @@ func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
 	case v.Verdict == nil:
 	case len(v.Verdict.StillAnswering) > 0:
 		return fmt.Errorf("do not power off %s: the answers of %s still have its addresses, through pool %s; %s", v.Target, cmdutil.ShortList(v.Verdict.StillAnswering), cmdutil.ShortList(sortedDistinct(poolsOf(v.Verdict.ServedThrough))), advice)
+	case len(v.Verdict.Unsteered) > 0:
+		return fmt.Errorf("do not power off %s: %s. Give the servers such addresses with meridian server add --replace-records, or delete the records. The drain is still active (meridian get drain %s)", v.Target, strings.Join(v.Verdict.Unsteered, "; "), v.Id)
 	case len(v.Verdict.ServedThrough) > 0 && wait.below > 0:
 		return fmt.Errorf("do not power off %s: its addresses are still served through pool %s; %s", v.Target, cmdutil.ShortList(sortedDistinct(poolsOf(v.Verdict.ServedThrough))), advice)
 	case wait.requireSafe && v.Verdict.Lasting:

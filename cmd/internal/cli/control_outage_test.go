@@ -118,6 +118,14 @@ func TestRequireSafeNeedsAVerdict(t *testing.T) {
 	}
 }
 
+func TestWaitFailsBesideUnsteeredRecords(t *testing.T) {
+	drain := api.Control{Target: "pool/web", Verdict: &api.DrainVerdict{Unsteered: []string{"service www has unsteered clients"}}}
+	err := checkSafeToPowerOff(drain, &drainWait{})
+	if want := "unsteered clients. Give the servers"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
+	}
+}
+
 // dualStack is a configuration that lacks the keys of its service. The pools main and other have IPv4 and IPv6.
 const dualStack = `
 pools:

@@ -243,6 +243,7 @@ a steering tree with weighted, geo or nested branches that gains a region.`,
 	c.Flags().StringVar(&e.outline.Pool, "pool", "", "the pool to add it to, if the service has several in the region")
 	c.Flags().BoolVar(&e.outline.Failover, "failover", false, "make a service's second region a standby, instead of using the nearest")
 	e.addServiceFlag(c, g, "the `NAME` of a service to add it to; repeatable")
+	e.addReplaceRecordsFlag(c)
 	e.addFlags(c, g)
 	return c
 }
@@ -277,6 +278,7 @@ A drain of the old address does not cover the new one; the command warns of that
 	}
 
 	e.addServiceFlag(c, g, "replace it only in the service with this `NAME`; repeatable")
+	e.addReplaceRecordsFlag(c)
 	e.addFlags(c, g)
 	return c
 }

@@ -48,6 +48,10 @@ func (e *serviceEdit) addServiceFlag(c *cobra.Command, g *cmdutil.GlobalFlags, u
 	_ = c.RegisterFlagCompletionFunc("service", completeEach(g, kindNames("services")))
 }
 
+func (e *serviceEdit) addReplaceRecordsFlag(c *cobra.Command) {
+	c.Flags().BoolVar(&e.outline.ReplaceRecords, "replace-records", false, "take the place of the zone's records at the service's name")
+}
+
 // run previews the edit, probes its servers, and makes or proposes the change.
 func (e *serviceEdit) run(cmd *cobra.Command, g *cmdutil.GlobalFlags) (err error) {
 	if cmd.Flags().Changed("service") && len(e.outline.Services) == 0 { // an unset variable must not mean every service

@@ -395,7 +395,7 @@ var kinds = []Kind{
 		Code: Unsteered, Severity: policy.SeverityWarning, State: StateUp,
 		NoticeKey: "unsteered", Delay: 5 * time.Second,
 		Singular: "has unsteered clients", Plural: "have unsteered clients",
-		Next:      "Replace the records by giving its servers such addresses, or delete them. To see the servers",
+		Next:      "Give its servers such addresses with meridian server add --replace-records, or delete the records. To see the servers",
 		Command:   "meridian server list",
 		Manual:    "/docs/operate/troubleshooting#an-address-record-is-not-steered",
 		findRisks: findUnsteered,

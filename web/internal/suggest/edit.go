@@ -38,8 +38,8 @@ var actions = map[string]struct {
 	needsService bool
 	fields       []string
 }{
-	"addServer":     {(*editor).addServers, true, []string{"servers", "pool", "failover"}},
-	"replaceServer": {(*editor).replaceServer, false, []string{"address", "newAddress"}},
+	"addServer":     {(*editor).addServers, true, []string{"servers", "pool", "failover", "replaceRecords"}},
+	"replaceServer": {(*editor).replaceServer, false, []string{"address", "newAddress", "replaceRecords"}},
 	"removeServer":  {(*editor).removeServer, false, []string{"address"}},
 	"updateService": {(*editor).updateServices, true, []string{"check", "status", "ttl"}},
 	"deleteService": {(*editor).deleteServices, true, []string{"keepRecords"}},
@@ -85,7 +85,7 @@ func (ed *editor) readOutline() {
 	given := map[string]bool{
 		"servers": len(in.Servers) > 0, "pool": in.Pool != "", "failover": in.Failover, "address": in.Address != "",
 		"newAddress": in.NewAddress != "", "check": in.Check != "", "status": in.Status != "", "ttl": in.Ttl != nil,
-		"keepRecords": in.KeepRecords,
+		"keepRecords": in.KeepRecords, "replaceRecords": in.ReplaceRecords,
 	}
 	for _, field := range sortedKeys(given) {
 		if given[field] && !slices.Contains(action.fields, field) {

@@ -42,7 +42,7 @@ func (ed *editor) batch() []any {
 			}
 
 			ed.checkOwner(k.ID+"/"+name, policy.OwnerName(k.OwnerOf(is)))
-			parts = append(parts, part{change: map[string]any{"ifMatch": rev, "putObject": map[string]any{k.Name: is}}})
+			parts = append(parts, part{change: map[string]any{"ifMatch": rev, "putObject": ed.replacing(map[string]any{k.Name: is})}})
 		}
 	}
 
@@ -61,6 +61,14 @@ func (ed *editor) batch() []any {
 		changes = append(changes, p.change)
 	}
 	return changes
+}
+
+// replacing lets a write replace the records in a service's way, if the outline asks for that, and returns it.
+func (ed *editor) replacing(put map[string]any) map[string]any {
+	if ed.outline.ReplaceRecords {
+		put["replaceRecords"] = true
+	}
+	return put
 }
 
 // condense replaces parts by a document if a batch cannot hold them all. changed holds the objects that they put.
@@ -89,7 +97,7 @@ func (ed *editor) condense(parts []part, changed *policy.Config) []part {
 	}
 
 	put := map[string]any{"document": changed, "merge": merge, "force": ed.outline.Force, "keepRecords": ed.outline.KeepRecords}
-	return slices.Concat(before, []part{{change: map[string]any{"ifMatch": ed.State.ConfigRevision, "config": put}}}, after)
+	return slices.Concat(before, []part{{change: map[string]any{"ifMatch": ed.State.ConfigRevision, "config": ed.replacing(put)}}}, after)
 }
 
 // endpointParts returns the writes of single endpoints that turn those of one pool into those of another.
@@ -110,7 +118,7 @@ func (ed *editor) endpointParts(was, is *policy.Pool, rev uint64) (parts []part)
 		}
 
 		if e != nil {
-			p.change["putEndpoint"] = map[string]any{"pool": is.Name, "endpoint": e}
+			p.change["putEndpoint"] = ed.replacing(map[string]any{"pool": is.Name, "endpoint": e})
 		} else {
 			p.change["deleteEndpoint"] = api.EndpointRef{Pool: is.Name, Name: old.Name}
 			p.deletes, p.owned = true, was.IsForeign(old)

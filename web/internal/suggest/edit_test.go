@@ -298,3 +298,33 @@ func TestWarningsConcernTheChange(t *testing.T) {
 	r.want(r.must("POST /changes/plan", "application/json", `{"changes":[{"deleteObject":{"object":"service/api.example.com"}}]}`),
 		"any more: pool/api-us;", "!"+warning)
 }
+
+func TestNewFamilyReplacesRecords(t *testing.T) {
+	const ipv6Only = "pools: [{name: six, region: us, endpoints: [{name: a, address: '2001:db8::6'}]}]\n" +
+		"services: [{name: six.example.com, steer: {pool: six}}]"
+
+	for _, line := range []string{
+		"addServer six us=2001:db8::6+192.0.2.6",
+		"addServer six eu=192.0.2.6",
+		"replaceServer old=2001:db8::6 new=2001:db8::6+192.0.2.6",
+	} {
+		for _, maxChanges := range []int{100, 1} {
+			r := newRig(t, ipv6Only)
+			r.must("PUT /zones/example.com/rrsets/six.example.com/A", "application/json", `{"ttl":60,"records":["192.0.2.6"]}`)
+
+			for _, replace := range []bool{false, true} {
+				c, in := r.cluster(), outline(line)
+				c.MaxChanges, in.ReplaceRecords = maxChanges, replace
+				s, err := suggest.Edit(c, in)
+				if err != nil {
+					t.Fatalf("%s: %v", line, err)
+				}
+
+				res := r.call("POST /changes", "application/json", encode(map[string]any{"changes": s.Changes}))
+				if (res.Code == http.StatusOK) != replace || strings.Contains(res.Body.String(), "needs-replace") == replace {
+					t.Errorf("%s, replacing %v: status %d: %s", line, replace, res.Code, res.Body)
+				}
+			}
+		}
+	}
+}

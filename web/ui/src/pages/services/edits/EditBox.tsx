@@ -92,6 +92,13 @@ export function EditBox({ edit, title, submit, fields = [], danger, incomplete, 
               onChange={(e) => edit.setForce(e.currentTarget.checked)}
             />
           )}
+          {(edit.recordsInWay || edit.replaceRecords) && (
+            <Checkbox
+              label="Replace the existing records"
+              checked={edit.replaceRecords}
+              onChange={(e) => edit.setReplaceRecords(e.currentTarget.checked)}
+            />
+          )}
           {needsReview && <Text size="sm">A review rule requires approval, so this change is saved as a draft.</Text>}
           <ReasonInput value={reason} onChange={setReason} />
           {(edit.objection || edit.failure) && (

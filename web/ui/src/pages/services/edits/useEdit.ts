@@ -49,7 +49,7 @@ function problemsOf(error: unknown) {
   return list.map(({ pointer = '', message, code = general }) => ({
     pointer,
     code,
-    message: forField(message).replace('use --force', 'force it'),
+    message: code === 'needs-replace' ? forField(message, code) : forField(message).replace('use --force', 'force it'),
   }))
 }
 
@@ -59,7 +59,9 @@ export type Edit = ReturnType<typeof useEdit>
 export function useEdit(outline: Outline | undefined, done: () => void) {
   const navigate = useNavigate()
   const [force, setForce] = useState(false)
-  const now = outline ? JSON.stringify({ ...outline, force: force || undefined }) : ''
+  const [replaceRecords, setReplaceRecords] = useState(false)
+  const options = { force: force || undefined, replaceRecords: replaceRecords || undefined }
+  const now = outline ? JSON.stringify({ ...outline, ...options }) : ''
   const [asked] = useDebouncedValue(now, 400)
 
   const save = useWrite(
@@ -127,6 +129,9 @@ export function useEdit(outline: Outline | undefined, done: () => void) {
     needsForce: codes.includes('needs-force'),
     force,
     setForce,
+    recordsInWay: codes.includes('needs-replace'),
+    replaceRecords,
+    setReplaceRecords,
     saving: save.isPending,
     failure: attempt?.error,
     objection: attempt?.data,
