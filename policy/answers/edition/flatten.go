@@ -124,7 +124,7 @@ func (e *evaluator) pool(key poolKey) *steer.Pool {
 	for i := range p.Members {
 		m := &p.Members[i]
 		if !key.followHealth {
-			*m = asHealthy(m)
+			*m = e.asHealthy(m)
 		}
 		m.Share, m.Ramp = 100, 100
 		if m.Failures.Impaired && m.Failures.Regained > 0 {
@@ -142,14 +142,17 @@ func (e *evaluator) pool(key poolKey) *steer.Pool {
 }
 
 // asHealthy returns a copy of m that is up and not drained. A database primary keeps its role, because writes sent
-// elsewhere are lost.
-func asHealthy(m *steer.Member) steer.Member {
+// elsewhere are lost. Addresses that have never passed stay out.
+func (e *evaluator) asHealthy(m *steer.Member) steer.Member {
 	up := steer.Member{
 		ID: m.ID, Region: m.Region, Weight: m.Weight, Has: m.Has, Alias: m.Alias,
 		Measured: policy.Up, Status: policy.Up, Primary: m.Primary, Remarks: &steer.Remarks{Role: monitor.RoleReplica},
 	}
 	if m.Primary {
 		up.Role = monitor.RolePrimary
+	}
+	if e.state.Feature >= feature.ProvenAddresses {
+		up.LeaveOutAddressesLike(m)
 	}
 	return up
 }

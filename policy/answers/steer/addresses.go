@@ -68,6 +68,12 @@ func judgeAddresses(s *policy.State, list []policy.AddressHealth, need int, inpu
 // servesIPv6 reports whether the member has an IPv6 address that may be in the answers.
 func (m *Member) servesIPv6() bool { return m.Has[policy.IPv6] && !m.addresses.noIPv6 }
 
+// LeaveOutAddressesLike makes the member leave the same addresses out of its answers as other does.
+func (m *Member) LeaveOutAddressesLike(other *Member) {
+	m.Remarks = new(*m.Remarks)
+	m.addresses.leftOut, m.addresses.noIPv6 = other.addresses.leftOut, other.addresses.noIPv6
+}
+
 // HasDeadIPv6 reports whether the member has IPv6 addresses, and works only over IPv4.
 func (m *Member) HasDeadIPv6() bool { return m.addresses.ipv6 >= addressDead }
 
