@@ -113,7 +113,7 @@ func (b *outcomeBuilder) outcome(r steer.Result, k policy.AnswerKind) outcome {
 // thresholdAt returns the number that Query.Rand is below with a probability.
 func thresholdAt(probability float64) uint64 { return uint64(min(probability, 1-0x1p-53) * 0x1p64) }
 
-// choices flattens a tree of shares into a list, level by level.
+// choices flattens a tree of shares into a list, level by level. A group that several shares have is stored once.
 func (b *outcomeBuilder) choices(shares []steer.Share, k policy.AnswerKind) []choice {
 	type level struct {
 		shares []steer.Share
@@ -121,9 +121,20 @@ func (b *outcomeBuilder) choices(shares []steer.Share, k policy.AnswerKind) []ch
 	}
 
 	var list []choice
+	stored := map[*steer.Share]int32{} // where each group starts in list, by its first share
 	for todo := []level{{shares, -1}}; len(todo) > 0; todo = todo[1:] {
 		if at := todo[0].of; at >= 0 {
-			list[at].from, list[at].n = int32(len(list)), int32(len(todo[0].shares))
+			group := todo[0].shares
+			list[at].from, list[at].n = int32(len(list)), int32(len(group))
+			if len(group) == 0 {
+				continue
+			}
+
+			if from, ok := stored[&group[0]]; ok {
+				list[at].from = from
+				continue
+			}
+			stored[&group[0]] = list[at].from
 		}
 
 		for _, s := range todo[0].shares {

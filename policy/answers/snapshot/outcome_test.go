@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"net/netip"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -199,6 +200,20 @@ func TestStickyMovesOnlyItsShare(t *testing.T) {
 
 // TestStickyFamilies checks that all addresses of a network, in any embedding, are one client, and that unknown bits
 // are ignored.
+func TestChoicesStoreASharedGroupOnce(t *testing.T) {
+	group := sharesOf(poolOf("p", 3), []int{1, 2, 3})
+	shared := []steer.Share{{Name: "x", Part: 0.5, Of: group}, {Name: "y", Part: 0.5, Of: group}}
+	copied := []steer.Share{shared[0], {Name: "y", Part: 0.5, Of: slices.Clone(group)}}
+
+	b := outcomeBuilder{svc: &Service{}, known: map[setKey]int32{}}
+	if got := len(b.choices(shared, policy.IPv4)); got != 5 {
+		t.Errorf("got %d choices, want 5", got)
+	}
+	if !slices.Equal(stickyEndpoints(shared, 100), stickyEndpoints(copied, 100)) {
+		t.Error("sharing a group moves clients")
+	}
+}
+
 func TestStickyFamilies(t *testing.T) {
 	k := policy.Sticky{}.WithDefaults()
 	of := func(a string, bits int) uint64 {

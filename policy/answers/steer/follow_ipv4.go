@@ -24,7 +24,7 @@ func (t *Tree) following(class Class) Class {
 
 // followIPv4 returns the IPv6 addresses of the destination of class.ipv4, or none if it has none in service. IPv6 is
 // steered by itself if that destination's IPv6 has failed, if only IPv6 is in service, and for the clients of a pool that
-// has only IPv6.
+// has only IPv6. Servers that are down are no alternative to a working A answer, because clients would prefer them.
 func (t *Tree) followIPv4(f answerForm, class Class, trace *[]Step) Result {
 	v4, alone := class.ipv4, t.steerIPv6(f, class, nil)
 	d := destinationOf(v4)
@@ -41,6 +41,8 @@ func (t *Tree) followIPv4(f answerForm, class Class, trace *[]Step) Result {
 	onlyIPv6Left := len(v4.Picks) == 0 || (alone.works() && !v4.canReplace(&alone))
 	failed := v4.works() && (len(r.Picks) > 0 || d.lostIPv6)
 	leaves := onlyIPv6Left || (!r.worksLike(v4) && (failed || slices.ContainsFunc(t.ownIPv6(f, class), Pick.inIPv6Pool)))
+	deadEnd := leaves && v4.works() && alone.isDeadEnd()
+	leaves = leaves && !deadEnd
 
 	switch {
 	case leaves:
@@ -51,7 +53,7 @@ func (t *Tree) followIPv4(f answerForm, class Class, trace *[]Step) Result {
 
 	switch {
 	case leaves:
-	case len(r.Picks) == 0:
+	case len(r.Picks) == 0 || deadEnd:
 		r = Result{Tier: Nothing, IPv4Only: true}
 	case t.sticky && !v4.Split && !d.lostIPv6:
 		r.stickTo(v4)
@@ -108,6 +110,14 @@ func (r *Result) worksLike(v4 *Result) bool {
 	return r.canReplace(v4) && r.Fallback <= v4.Fallback && !slices.ContainsFunc(r.Picks, faulty)
 }
 
+// isDeadEnd reports whether an AAAA answer has only endpoints that are down, and none in a pool that has only IPv6.
+func (r *Result) isDeadEnd() bool {
+	worthTrying := func(p Pick) bool {
+		return p.member().Status != policy.Down || p.member().Fallback != NoFallback || p.inIPv6Pool()
+	}
+	return len(r.Picks) > 0 && !r.works() && !slices.ContainsFunc(r.Picks, worthTrying)
+}
+
 // stickTo keeps the sticky clients whose A answer is in a pool without IPv6 out of the pools of an AAAA answer. They would
 // otherwise have a session in each. The shares then have the structure of v4's, so that a client makes the same choices.
 func (r *Result) stickTo(v4 *Result) {
@@ -115,29 +125,54 @@ func (r *Result) stickTo(v4 *Result) {
 		return
 	}
 
-	r.Shares = r.inPlaceOf(v4.Shares)
-	r.Partial, r.Picks = true, nil
-	flatten(r.Shares, 1, &r.Picks)
+	groups := map[*Pool][]Share{}
+	for _, p := range r.Picks {
+		groups[p.Pool] = append(groups[p.Pool], Share{Name: p.member().ID, Part: p.Probability, Pool: p.Pool, Member: p.Member})
+	}
+	for pool, group := range groups {
+		groups[pool] = normalized(group)
+	}
+
+	kept, replaced := map[*Member]float64{}, map[*Pool]float64{}
+	for _, p := range v4.Picks {
+		if hasMember(groups[p.Pool], p.Member) {
+			kept[p.member()] = p.Probability
+		} else {
+			replaced[p.Pool] += p.Probability
+		}
+	}
+
+	var picks []Pick
+	for _, p := range r.Picks {
+		group := groups[p.Pool]
+		part := group[slices.IndexFunc(group, func(s Share) bool { return s.Member == p.Member })].Part
+		if p.Probability = kept[p.member()] + replaced[p.Pool]*part; p.Probability > 0 {
+			picks = append(picks, p)
+		}
+	}
+	r.Shares, r.Picks, r.Partial = withGroups(v4.Shares, groups), picks, true
 }
 
-// inPlaceOf returns a copy of shares in which each endpoint that r lacks is replaced by the group of r's in its pool.
-func (r *Result) inPlaceOf(shares []Share) []Share {
+// withGroups returns a copy of shares in which each endpoint that its pool's group lacks is replaced by that group. The
+// groups are not copied.
+func withGroups(shares []Share, groups map[*Pool][]Share) []Share {
 	shares = slices.Clone(shares)
 	for i, s := range shares {
-		switch {
+		switch group := groups[s.Pool]; {
 		case s.Of != nil:
-			shares[i].Of = r.inPlaceOf(s.Of)
-		case !slices.ContainsFunc(r.Picks, func(p Pick) bool { return p.Pool == s.Pool && p.Member == s.Member }):
-			group := []Share{}
-			for _, p := range r.Picks {
-				if p.Pool == s.Pool {
-					group = append(group, Share{Name: p.member().ID, Part: p.Probability, Pool: p.Pool, Member: p.Member})
-				}
-			}
-			shares[i] = Share{Name: s.Name, Part: s.Part, Of: normalized(group)}
+			shares[i].Of = withGroups(s.Of, groups)
+		case group == nil:
+			shares[i] = Share{Name: s.Name, Part: s.Part, Of: []Share{}}
+		case !hasMember(group, s.Member):
+			shares[i] = Share{Name: s.Name, Part: s.Part, Of: group}
 		}
 	}
 	return shares
+}
+
+// hasMember reports whether a group of one pool's endpoints has a member of that pool.
+func hasMember(group []Share, member int) bool {
+	return slices.ContainsFunc(group, func(s Share) bool { return s.Member == member })
 }
 
 // leavesPoolsOf reports whether other has endpoints in a pool in which r has none.

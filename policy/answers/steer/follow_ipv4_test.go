@@ -1,6 +1,7 @@
 package steer
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -27,6 +28,10 @@ func TestIPv6FollowsIPv4(t *testing.T) {
 		"that server is drained":        {inOrder, []string{"a up", "b up 6 drained"}, one("a up 46"), one("a up"), "p/a", ""},
 		"that server is a reserve":      {inOrder, []string{"a up", "b up 46 w=0"}, one("a up 46"), one("a up"), "p/a", ""},
 		"that server is down":           {inOrder, []string{"a up", "b down 46"}, one("a up 46"), one("a up"), "p/a", "q/a"},
+		"no other has IPv6":             {inOrder, []string{"a up", "b down 46"}, one("a up"), one("a up"), "p/a", ""},
+		"the others with IPv6 are down": {inOrder, []string{"a up", "b down 6"}, one("a down 46"), one("a up"), "p/a", ""},
+		"the only IPv6 address is dead": {inOrder, one("a up 46 dead6"), one("a up"), one("a up"), "p/a", "p/a"},
+		"the only IPv6 pool is down":    {inOrder, one("a up"), one("a down 6"), one("a up"), "p/a", "q/a"},
 		"the IPv6 address is dead":      {inOrder, one("a up 46 dead6"), one("a up"), one("a up 46"), "p/a", "r/a"},
 		"it has never passed":           {inOrder, one("a up 46 unproven"), one("a up 46"), one("a up"), "p/a", ""},
 		"a first choice with only IPv6": {inOrder, one("a up 6"), one("a up 46"), one("a up"), "q/a", "p/a"},
@@ -68,6 +73,36 @@ func TestStickyClientsKeepOnePool(t *testing.T) {
 	r := w.treeOf(t, &policy.Service{Steer: weighted(weight(3, pool("p")), pool("q")), Sticky: &policy.Sticky{}}).Evaluate(policy.IPv6, Class{}, nil)
 	if got := shares(r); !r.Partial || !approxEqual(got, parseShares(t, "q/a 0.25")) {
 		t.Errorf("AAAA gets %q, and Partial is %v; want q/a for the clients of q only", formatShares(got), r.Partial)
+	}
+}
+
+func TestStickyClientsShareOneGroup(t *testing.T) {
+	const n = 16
+	var servers []string
+	for i := range n {
+		servers = append(servers, fmt.Sprintf("%c up", 'a'+i), fmt.Sprintf("%c up 46", 'A'+i))
+	}
+
+	w := newWorld().latest().pool("p", "us", 0, "a up").pool("q", "eu", 0, servers...)
+	r := w.treeOf(t, &policy.Service{Steer: weighted(pool("p"), pool("q")), Sticky: &policy.Sticky{}}).Evaluate(policy.IPv6, Class{}, nil)
+
+	stored := map[*Share]bool{}
+	var walk func([]Share)
+	walk = func(list []Share) {
+		for i := range list {
+			stored[&list[i]] = true
+			walk(list[i].Of)
+		}
+	}
+	walk(r.Shares)
+	if len(stored) > 4*n {
+		t.Errorf("got %d shares for %d servers, want at most %d", len(stored), 2*n, 4*n)
+	}
+
+	var drawn Result
+	flatten(r.Shares, 1, &drawn.Picks)
+	if len(r.Picks) != n || !approxEqual(shares(r), shares(drawn)) {
+		t.Errorf("the picks are %s, but the shares give %s", formatShares(shares(r)), formatShares(shares(drawn)))
 	}
 }
 

@@ -662,7 +662,11 @@ func oracleFollowing(w *world, svc *policy.Service, orders map[string][]uint8) (
 
 	own := o.eval(&svc.Steer, "")
 	ownsIPv6Pool := own[anyResort] == 0 && slices.ContainsFunc(slices.Collect(maps.Keys(own)), inIPv6Pool)
+	worthTrying := func(at endpoint) bool { return o.status(find(at)) != policy.Down || inIPv6Pool(at) }
+	dead := len(alone) > 0 && !works(alone, level6) && !slices.ContainsFunc(slices.Collect(maps.Keys(alone)), worthTrying)
 	switch {
+	case dead && works(v4, level4):
+		return nil, 7
 	case ownsIPv6Pool, works(v4, level4) && (failed || len(there) > 0):
 		return alone, level6
 	case len(there) == 0:
