@@ -28,7 +28,7 @@ func monitorChanges(s *policy.State, level int) map[string][]Change {
 			}
 
 			if !reflect.DeepEqual(old, is[key]) {
-				text := fmt.Sprintf("a monitor gets %s: %v, so failures move clients sooner", key, is[key])
+				text := fmt.Sprintf("a monitor gets %s: %v, which can move clients sooner", key, is[key])
 				changes[name] = append(changes[name], Change{text, fmt.Sprintf("%s: %v on the monitor", key, old)})
 			}
 		}

@@ -144,7 +144,7 @@ func (c *comparison) nameChanges(svc *policy.Service) (list []Change) {
 
 		oldVersion, _ := was.Editions.Get(z.Name.Key())
 		newVersion, _ := is.Editions.Get(z.Name.Key())
-		if newVersion.Follows && !oldVersion.Follows && hasChoice(c.was.service(svc.ID())) {
+		if newVersion.Follows && !oldVersion.Follows && c.was.hasChoice(svc.ID()) {
 			add("secondaries begin to follow its failovers and drains")
 		}
 	}
@@ -154,15 +154,4 @@ func (c *comparison) nameChanges(svc *policy.Service) (list []Change) {
 // sameRecords reports whether two RRsets are equal apart from their TTLs.
 func sameRecords(a, b dnszone.RRset) bool {
 	return a.Type == b.Type && slices.EqualFunc(a.Data, b.Data, slices.Equal)
-}
-
-// hasChoice reports whether health and drains can alter a service's answers at all.
-func hasChoice(svc *snapshot.Service) bool {
-	members := 0
-	for _, p := range svc.Pools() {
-		members += len(p.Members)
-	}
-
-	resort := svc.Spec().LastResort
-	return members > 1 || (resort != nil && resort.Mode == policy.ResortNoData)
 }

@@ -27,13 +27,14 @@ pools:
   - {name: plain, monitor: plain, endpoints: [{name: a, address: 192.0.2.3}]}
   - {name: dual, region: eu, monitor: pinned, endpoints: [{name: a, addresses: [192.0.2.5, "2001:db8::5"]}]}
   - {name: dual6, region: ap, monitor: pinned, endpoints: [{name: a, addresses: [192.0.2.6, "2001:db8::6"]}]}
+  - {name: twice, monitor: plain, endpoints: [{name: a, addresses: [192.0.2.7, 192.0.2.8]}]}
   - {name: static, endpoints: [{name: a, address: 192.0.2.4}]}
 `
 
 // stateWith returns a state at oldLevel with a document, in which every check has passed, after some further changes.
 func stateWith(t testing.TB, text string, more ...change.Body) *policy.State {
 	t.Helper()
-	z, _, err := zonefile.Parse(strings.NewReader("@ 300 SOA ns1 h 1 1h 15m 2w 30\n@ 300 NS ns1\nns1 300 A 192.0.2.53\n"), dnszone.MustName("example.com"), "", zonefile.Limits{})
+	z, _, err := zonefile.Parse(strings.NewReader("@ 300 SOA ns1 h 1 1h 15m 2w 30\n@ 300 NS ns1\nns1 300 A 192.0.2.53\nsite 300 AAAA 2001:db8::80\n"), dnszone.MustName("example.com"), "", zonefile.Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,9 +69,11 @@ func TestPreview(t *testing.T) {
 	const (
 		failover = "steer: {failover: [{pool: us}, {pool: eu}]}"
 		pinned   = "ttl: 60, lastResort: all, "
+		inside   = "inside: {sources: [10.0.0.0/8], "
 		transfer = "zoneTransfers: [{name: all, zones: [example.com], allow: [192.0.2.53]}]"
 	)
 
+	monitor := []string{"confirm: 1s|confirm: off on the monitor", "maxFailureRate: 20%|maxFailureRate: off on the monitor"}
 	for name, c := range map[string]struct {
 		service, more string
 		changes       []change.Body
@@ -81,9 +84,21 @@ func TestPreview(t *testing.T) {
 		"the last resort":        {service: "ttl: 60, " + failover, want: []string{"every server fails|lastResort: all"}},
 		"an unmonitored standby": {service: "ttl: 60, steer: {failover: [{pool: us}, {pool: static}]}"},
 		"a single server":        {service: "ttl: 60, steer: {pool: plain}"},
-		"a monitor": {
-			service: pinned + "steer: {failover: [{pool: plain}, {pool: eu}]}",
-			want:    []string{"confirm: 1s|confirm: off on the monitor", "maxFailureRate: 20%|maxFailureRate: off on the monitor"},
+		"a monitor":              {service: pinned + "steer: {failover: [{pool: plain}, {pool: eu}]}", want: monitor},
+		"several addresses":      {service: pinned + "steer: {pool: twice}", want: monitor},
+		"nodata":                 {service: "ttl: 60, lastResort: nodata, steer: {pool: plain}", want: monitor},
+		"nodata on a branch":     {service: pinned + "steer: {failover: [{pool: plain, lastResort: nodata}]}", want: monitor},
+		"nodata inside":          {service: pinned + "steer: {pool: plain}, " + inside + "lastResort: nodata, steer: {pool: plain}}", want: monitor},
+		"nodata in a template": {
+			service: pinned + "steer: {template: t}", more: "templates: [{name: t, steer: {pool: plain, lastResort: nodata}}]", want: monitor,
+		},
+		"the last resort inside": {
+			service: pinned + failover + ", " + inside + failover + "}",
+			want:    []string{"every server fails|inside.lastResort: all"},
+		},
+		"the last resort on both sides": {
+			service: "ttl: 60, " + failover + ", " + inside + failover + "}",
+			want:    []string{"every server fails|lastResort: all and inside.lastResort: all"},
 		},
 		"IPv6 on the standby": {
 			service: pinned + "steer: {failover: [{pool: us}, {pool: dual}]}",
@@ -117,6 +132,26 @@ func TestPreview(t *testing.T) {
 			return strings.Contains(one.Text, text) && one.Keep == keep
 		}) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestPreviewOfHiddenRecords(t *testing.T) {
+	for _, secondary := range []bool{false, true} {
+		s := stateWith(t, testPools+"services: [{name: site.example.com, ttl: 60, steer: {pool: static}}]")
+		var want []Change
+		if zone := dnszone.MustName("example.com"); secondary {
+			s.Fetched.Set(zone.Key(), policy.SecondaryZoneState{Zone: zone})
+			want = []Change{{Text: "the ordinary AAAA records at its name are hidden"}}
+		}
+
+		list, err := Preview(nil, s, feature.SafeDefaults)
+		var got []Change
+		for _, svc := range list {
+			got = append(got, svc.Changes...)
+		}
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("secondary zone %v: got %q and %v, want %q", secondary, got, err, want)
 		}
 	}
 }

@@ -40,7 +40,7 @@ type pin struct {
 var (
 	pinFamilies = pin{"families: together", func(svc *policy.Service) {
 		if svc.Families == "" {
-			svc.Families = "together"
+			svc.Families = policy.FamiliesTogether
 		}
 	}}
 	pinLastResort = pin{"lastResort: all", func(svc *policy.Service) {
@@ -48,9 +48,17 @@ var (
 			svc.LastResort = &policy.LastResort{Mode: policy.ResortAll}
 		}
 	}}
+	pinInside = pin{"inside.lastResort: all", func(svc *policy.Service) {
+		if svc.Inside != nil && svc.Inside.LastResort == nil {
+			svc.Inside = new(*svc.Inside) // other states share it
+			svc.Inside.LastResort = &policy.LastResort{Mode: policy.ResortAll}
+		}
+	}}
 
 	// remedies lists the sets of pins that are tried for a difference.
 	remedies = [][]pin{{pinLastResort}, {pinFamilies}, {pinFamilies, pinLastResort}}
+	// insideRemedies lists those that are tried next for a service with an inside.
+	insideRemedies = [][]pin{{pinInside}, {pinLastResort, pinInside}, {pinFamilies, pinInside}, {pinFamilies, pinLastResort, pinInside}}
 )
 
 // steeringChanges describes the changes in which endpoints a service's clients get.
@@ -73,15 +81,20 @@ func (c *comparison) steeringChanges(id string) (list []Change, err error) {
 		list = append(list, Change{s.text, keep})
 	}
 
-	if svc := c.was.service(id); hasChoice(svc) {
-		list = append(list, c.usedMonitorChanges(svc)...)
+	if c.was.hasChoice(id) {
+		list = append(list, c.usedMonitorChanges(c.was.service(id))...)
 	}
 	return list, nil
 }
 
 // remedy returns the settings with which a service keeps its answers in a situation, or "" if there are none.
 func (c *comparison) remedy(s situation, id string) (string, error) {
-	for _, pins := range remedies {
+	tried := remedies
+	if c.was.service(id).Spec().Inside != nil {
+		tried = slices.Concat(remedies, insideRemedies)
+	}
+
+	for _, pins := range tried {
 		var texts []string
 		for _, p := range pins {
 			texts = append(texts, p.text)

@@ -1,6 +1,8 @@
 package upgrade
 
 import (
+	"slices"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/answers/steer"
@@ -47,6 +49,34 @@ func (w *world) monitorsOf(p *steer.Pool, i int) []string {
 	spec := &w.now.State.Pools.Ref(p.Name).Spec
 	names, _ := spec.MonitorsOf(&spec.Endpoints[i]).Names()
 	return names
+}
+
+// hasChoice reports whether health and drains can alter a service's answers at all: it has several servers, a server with
+// several addresses of one family, or a last resort that withholds its only server.
+func (w *world) hasChoice(id string) bool {
+	var endpoints []policy.Endpoint
+	for _, p := range w.service(id).Pools() {
+		if endpoints = append(endpoints, w.now.State.Pools.Ref(p.Name).Spec.Endpoints...); len(endpoints) > 1 {
+			return true
+		}
+	}
+
+	for _, e := range endpoints {
+		if len(e.AddressSet(policy.IPv4).Data) > 1 || len(e.AddressSet(policy.IPv6).Data) > 1 {
+			return true
+		}
+	}
+
+	answersIf := func(status policy.Status) []string {
+		lines, _ := w.answers(id, func(p *steer.Pool, i int) steer.Member {
+			m := p.Members[i]
+			m.Assume(status)
+			m.Drained = ""
+			return m
+		})
+		return lines
+	}
+	return !slices.Equal(answersIf(policy.Up), answersIf(policy.Down))
 }
 
 // ordinaryRecords returns the RRsets that a zone serves at a name besides the steered ones.
