@@ -227,7 +227,7 @@ func TestFurtherServiceGetsItsOwnAlert(t *testing.T) {
 		n.ObserveProblems(p, time.Now().Add(-holdFor))
 		n.ObserveProblems(p, time.Now())
 
-		fresh, _ := n.noticesSince(0)
+		fresh, _, _ := n.noticesSince(0)
 		list := n.currentAlerts(&r, fresh)
 		n.deliver(t.Context(), &r, list, time.Time{})
 

@@ -29,7 +29,7 @@ func TestFollowStartsFromTheInitialState(t *testing.T) {
 		time.Sleep(time.Second)
 
 		var got []string
-		list, _ := n.noticesSince(0)
+		list, _, _ := n.noticesSince(0)
 		for _, v := range list {
 			got = append(got, v.Key+" "+v.What)
 		}

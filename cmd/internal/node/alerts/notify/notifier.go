@@ -59,11 +59,15 @@ type Notifier struct {
 	recovered     atomic.Bool  // the node started from a recovery, and Leaderless has yet to act on that
 	lastSave      atomic.Pointer[save]
 	resolutions   sync.Map // a message for each trigger
-	announced     uint64   // the index of the last announcement of a feature level; only ObserveState uses it
+
+	// Only ObserveState uses these.
+	announced uint64        // the index of the last announcement of a feature level
+	previewed chan struct{} // closed once its notice has been added; nil before the first
 
 	mu         sync.Mutex
 	notices    []notification.Notice // oldest first
 	first      int                   // sequence number of notices[0]
+	previewing []uint64              // the indexes of the announcements whose notices are yet to be added, oldest first
 	conds      conditions            // of the newest state; nil while there is no receiver
 	condsState *policy.State
 	observedAt time.Time               // when condsState arrived
@@ -140,7 +144,9 @@ func (n *Notifier) ObserveState(old, next *policy.State) {
 		return
 	}
 
-	defer n.observeAnnouncement(next) // its preview must delay no other notice of this state
+	if a, ok := n.newAnnouncement(next); ok {
+		defer n.startPreview(next, a) // once the state counts as observed
+	}
 
 	n.mu.Lock()
 	oldConds, ev, due := n.conds, n.evaluated, n.due
@@ -218,9 +224,16 @@ func (n *Notifier) evaluate(s *policy.State, last conditions) (conds conditions,
 func (n *Notifier) observed() uint64 {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	return n.observedLocked()
+}
 
-	if n.condsState == nil {
+// observedLocked is like observed, but the lock must be held.
+func (n *Notifier) observedLocked() uint64 {
+	switch {
+	case n.condsState == nil:
 		return 0
+	case len(n.previewing) > 0:
+		return min(n.condsState.Index, n.previewing[0]-1)
 	}
 	return n.condsState.Index
 }
@@ -254,11 +267,12 @@ func (n *Notifier) LeaderChanged(before string, term uint64) {
 	n.appendLocked(l.notices)
 }
 
-// noticesSince returns those of the notices from a sequence number on that are still kept, and the next number.
-func (n *Notifier) noticesSince(seq int) (list []notification.Notice, next int) {
+// noticesSince returns those of the notices from a sequence number on that are still kept, the next number, and
+// the index up to which all notices had been derived at that moment.
+func (n *Notifier) noticesSince(seq int) (list []notification.Notice, next int, observed uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return slices.Clone(n.notices[max(0, seq-n.first):]), n.first + len(n.notices)
+	return slices.Clone(n.notices[max(0, seq-n.first):]), n.first + len(n.notices), n.observedLocked()
 }
 
 // firing returns a notice for every current problem.

@@ -45,10 +45,10 @@ func (s *scenario) step(edit func(*policy.State), critical ...string) string {
 	next.Index++
 	next.Clock += int64(time.Second)
 	edit(next)
-	_, seq := s.n.noticesSince(0)
+	_, seq, _ := s.n.noticesSince(0)
 	s.n.ObserveState(s.state, next)
 	s.state = next
-	list, _ := s.n.noticesSince(seq)
+	list, _, _ := s.n.noticesSince(seq)
 	var got, texts []string
 	for _, v := range list {
 		texts = append(texts, v.Text)

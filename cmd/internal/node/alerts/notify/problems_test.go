@@ -22,7 +22,7 @@ import (
 
 // noticesOf returns all notices that a notifier has derived for a key.
 func noticesOf(n *Notifier, key string) []notification.Notice {
-	list, _ := n.noticesSince(0)
+	list, _, _ := n.noticesSince(0)
 	return slices.DeleteFunc(list, func(v notification.Notice) bool { return v.Key != key })
 }
 

@@ -69,7 +69,7 @@ func TestRecoveryResolvesAlertsOfRemovedMembers(t *testing.T) {
 	s.restart()
 
 	var got []string
-	list, _ := s.n.noticesSince(0)
+	list, _, _ := s.n.noticesSince(0)
 	for _, v := range list {
 		if v.Resolves {
 			got = append(got, v.Key+" "+v.What)

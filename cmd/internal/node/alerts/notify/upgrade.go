@@ -18,43 +18,59 @@ const upgradeAhead = "upgrade"
 // maxUpgradeNames is how many services the text of that notice names.
 const maxUpgradeNames = 10
 
-// observeAnnouncement adds the notice for the leader's latest announcement of the next feature level, if that is new. The
-// notice has the announcement's index, so a later leader sends it only to the receivers that still lack it.
-func (n *Notifier) observeAnnouncement(s *policy.State) {
+// newAnnouncement returns the leader's latest announcement of the next feature level, and whether that needs a notice. If
+// so, no receiver's progress passes it until startPreview has added the notice.
+func (n *Notifier) newAnnouncement(s *policy.State) (a upgrade.Announcement, ok bool) {
 	if s.Feature >= feature.Latest {
-		return
+		return a, false
 	}
 
-	a := upgrade.LastAnnouncement(s, feature.Latest)
+	a = upgrade.LastAnnouncement(s, feature.Latest)
 	if a.Index == n.announced {
-		return
+		return a, false
 	}
 
 	n.announced = a.Index
 	if a.Delivered(s) {
-		return
+		return a, false
 	}
-
-	services, err := n.previewUpgrade(s, a.Level)
-	if err != nil {
-		n.cfg.Log.Error("cannot list the services whose answers the next feature level changes", "error", err)
-	}
-
-	v := stampNotice(s, upgradeNotice(s, a.Level, services), a.Clock)
-	v.Index = a.Index
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.appendLocked([]notification.Notice{v})
+	n.previewing = append(n.previewing, a.Index)
+	return a, true
 }
 
-// previewUpgrade returns the services whose answers a level would change.
-func (n *Notifier) previewUpgrade(s *policy.State, level int) ([]upgrade.Service, error) {
+// startPreview adds the notice for an announcement in the background, after those for earlier ones. A preview can take
+// seconds, for which no page must wait. The notice has the announcement's index, so a later leader sends it only to the
+// receivers that still lack it.
+func (n *Notifier) startPreview(s *policy.State, a upgrade.Announcement) {
 	snap, err := n.cfg.Compile(s)
-	if err != nil {
-		return nil, err
-	}
-	return upgrade.Preview(snap, s, level)
+	earlier, done := n.previewed, make(chan struct{})
+	n.previewed = done
+
+	go func() {
+		defer close(done)
+		if earlier != nil {
+			<-earlier
+		}
+
+		var services []upgrade.Service
+		if err == nil {
+			services, err = upgrade.Preview(snap, s, a.Level)
+		}
+		if err != nil {
+			n.cfg.Log.Error("cannot list the services whose answers the next feature level changes", "error", err)
+		}
+
+		v := stampNotice(s, upgradeNotice(s, a.Level, services), a.Clock)
+		v.Index = a.Index
+
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.appendLocked([]notification.Notice{v})
+		n.previewing = n.previewing[1:]
+	}()
 }
 
 // upgradeNotice returns the notice that a level will change the answers of some services, which are missing if the

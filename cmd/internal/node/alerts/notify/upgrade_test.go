@@ -13,8 +13,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
-func TestUpgradeNotice(t *testing.T) {
-	before := nodetest.State(1)
+// announcedStates returns a state with a receiver, and those after an announcement, another change and the delivery.
+func announcedStates(t *testing.T) (before, announced, later, delivered *policy.State) {
+	before = nodetest.State(1)
 	before.Feature = feature.SafeDefaults - 1
 	before.Receivers.Set("hook", policy.Object[notification.Receiver]{Spec: notification.Receiver{Name: "hook"}})
 
@@ -25,10 +26,14 @@ func TestUpgradeNotice(t *testing.T) {
 		}
 		return next
 	}
-	announced := apply(before, upgrade.Announcement{Level: feature.Latest, Clock: before.Clock}.Change("node/ns1"))
-	later := apply(announced, change.Change{Body: change.PutNotified{}})
-	delivered := apply(later, change.Change{Body: change.PutNotified{Upto: map[string]uint64{"hook": announced.Index}}})
+	announced = apply(before, upgrade.Announcement{Level: feature.Latest, Clock: before.Clock}.Change("node/ns1"))
+	later = apply(announced, change.Change{Body: change.PutNotified{}})
+	delivered = apply(later, change.Change{Body: change.PutNotified{Upto: map[string]uint64{"hook": announced.Index}}})
+	return before, announced, later, delivered
+}
 
+func TestUpgradeNotice(t *testing.T) {
+	before, announced, later, delivered := announcedStates(t)
 	for name, c := range map[string]struct {
 		states []*policy.State
 		want   int
@@ -42,8 +47,11 @@ func TestUpgradeNotice(t *testing.T) {
 			n.ObserveState(old, s)
 			old = s
 		}
+		if n.previewed != nil {
+			<-n.previewed
+		}
 
-		list, _ := n.noticesSince(0)
+		list, _, _ := n.noticesSince(0)
 		if len(list) != c.want {
 			t.Errorf("%s: got the notices %+v, want %d", name, list, c.want)
 		}
@@ -54,5 +62,28 @@ func TestUpgradeNotice(t *testing.T) {
 				t.Errorf("%s: got %+v, want a warning about www.example.com that does not fire, at index %d", name, v, announced.Index)
 			}
 		}
+	}
+}
+
+func TestPreviewDelaysNoOtherNotice(t *testing.T) {
+	before, announced, later, _ := announcedStates(t)
+	n := New(Config{Node: "ns1", Log: nodetest.DiscardLog(), State: func() *policy.State { return later }})
+	n.ObserveState(policy.NewState(), before)
+
+	slow := make(chan struct{})
+	n.previewed = slow
+	n.ObserveState(before, announced)
+	n.ObserveState(announced, later)
+	n.LeaderChanged("ns2", 2)
+
+	w := &worker{n: n, receiver: &notification.Receiver{Name: "hook"}}
+	if list := w.read(); len(list) != 1 || list[0].Event != "leader" || w.index >= announced.Index {
+		t.Errorf("during the preview: got %+v and the index %d, want the new leader and less than %d", list, w.index, announced.Index)
+	}
+
+	close(slow)
+	<-n.previewed
+	if list := w.read(); len(list) != 1 || list[0].What != upgradeAhead || w.index < announced.Index {
+		t.Errorf("after the preview: got %+v and the index %d, want its notice and at least %d", list, w.index, announced.Index)
 	}
 }

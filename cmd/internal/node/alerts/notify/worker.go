@@ -115,8 +115,7 @@ func (w *worker) step(ctx context.Context, now time.Time) {
 func (w *worker) read() []notification.Notice {
 	// A notice about a member or an alarm has the newest index, and may overtake those of earlier states. Progress
 	// must not cover them, or the next leader would skip them.
-	observed := w.n.observed()
-	list, next := w.n.noticesSince(w.seq)
+	list, next, observed := w.n.noticesSince(w.seq)
 	for i := range list {
 		w.index = max(w.index, min(list[i].Index, observed))
 	}
