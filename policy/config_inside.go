@@ -13,7 +13,7 @@ import (
 type Inside struct {
 	Sources    []netip.Prefix `json:"sources"` // matched against the packet's source address, never a client subnet
 	Steer      Steering       `json:"steer"`
-	LastResort *LastResort    `json:"lastResort,omitempty"` // of this tree; default all
+	LastResort *LastResort    `json:"lastResort,omitempty"` // of this tree; default responsive
 }
 
 // MaxInsideSources is the most networks in [Inside.Sources]. A query may be compared with each.

@@ -37,9 +37,6 @@ const (
 // DefaultTTL is the TTL of a service that sets none, in seconds.
 const DefaultTTL = 30
 
-// legacyTTL is the default below feature.SafeDefaults.
-const legacyTTL = 60
-
 // Owners returns the names that the service steers.
 func (s *Service) Owners() []dnszone.Name {
 	if s.Name != "" {

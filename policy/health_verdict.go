@@ -128,11 +128,11 @@ type Verdict struct {
 	Waits string `json:"waits,omitempty"`
 	// Resumed is true if an operator has allowed it to come up again.
 	Resumed bool `json:"resumed,omitempty"`
-	// NewHost is the check's host if it has replaced another and has no verdict of its own yet. From
-	// feature.NewAddresses.
+	// NewHost is the check's host if it has no verdict of its own yet, and has replaced another (from
+	// feature.NewAddresses) or belongs to a new service (from feature.ProvenAddresses).
 	NewHost string `json:"newHost,omitempty"`
-	// Provisional is true while NewHost replaces a working address and its first probes have not failed. The status is
-	// unknown, but the endpoint is served if its pool needs it.
+	// Provisional is true while NewHost replaces a working address or belongs to a new service, and its first probes
+	// have not failed. The status is unknown, but the endpoint is served if its pool needs it.
 	Provisional bool `json:"provisional,omitempty"`
 	// Rivals are the other endpoints of the pool that also pass an exclusive monitor.
 	Rivals []string `json:"rivals,omitempty"`

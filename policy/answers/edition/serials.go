@@ -171,7 +171,6 @@ func (u *updater) updateFlats() {
 	}
 
 	if u.newState.Feature >= feature.Unsteered { // see hidesIPv6
-		c.all = c.all || u.oldState.Feature < feature.Unsteered
 		for _, key := range u.newState.Fetched.Touched(u.oldState.Fetched) {
 			if u.oldState.Fetched.Has(key) != u.newState.Fetched.Has(key) {
 				c.zones[dnszone.NameOfKey(key)] = true

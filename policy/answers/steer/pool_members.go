@@ -42,7 +42,7 @@ type Member struct {
 	Primary  bool     // the pool's designated primary, regardless of its observed role
 	Unfit    bool     // a replica whose monitor requires the primary
 
-	Provisional bool // it is pending, but has replaced a working address; see policy.Verdict
+	Provisional bool // it is pending, but has replaced a working address or belongs to a new service; see policy.Verdict
 	flaky       bool // it is down only by chance; see policy.FailureVerdict
 	recovered   bool // it is up, and has been down before
 	rampsInPool bool // see policy.Verdict
@@ -157,7 +157,6 @@ type Pool struct {
 	legacyIPv6           bool // the state is below feature.DeadIPv6
 	legacyHints          bool // the state is below feature.LiveHints
 	legacyAliases        bool // the state is below feature.AliasDrains
-	legacyFamilies       bool // the state is below feature.IPv4First
 	Members              []Member
 	Answers              []Answers     // each member's records, in the same order
 	Place                geo.Candidate // weighted centroid of its members' regions
@@ -246,7 +245,6 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 	p.legacyIPv6 = s.Feature < feature.DeadIPv6
 	p.legacyHints = s.Feature < feature.LiveHints
 	p.legacyAliases = s.Feature < feature.AliasDrains
-	p.legacyFamilies = s.Feature < feature.IPv4First
 
 	var center centroid
 	forces := s.ActiveControls(inputs.Service)
@@ -411,7 +409,7 @@ func (p *Pool) Equal(q *Pool) bool {
 		p.Unconfirmed == q.Unconfirmed && p.Refuses == q.Refuses && p.onlyPrimary == q.onlyPrimary &&
 		p.legacyRates == q.legacyRates && p.legacyMoves == q.legacyMoves && p.legacyRamps == q.legacyRamps &&
 		p.legacyIPv6 == q.legacyIPv6 && p.legacyHints == q.legacyHints && p.legacyAliases == q.legacyAliases &&
-		p.legacyFamilies == q.legacyFamilies && *p.Pressure == *q.Pressure && slices.EqualFunc(p.Members, q.Members, sameMember) &&
+		*p.Pressure == *q.Pressure && slices.EqualFunc(p.Members, q.Members, sameMember) &&
 		slices.EqualFunc(p.Answers, q.Answers, Answers.equal)
 }
 

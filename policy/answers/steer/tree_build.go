@@ -133,7 +133,7 @@ func Build(s *policy.Service, level int, pools func(name string) *Pool, template
 		root.Resort = defaultResort
 	}
 
-	if t.families == "" && slices.ContainsFunc(t.Pools, func(p *Pool) bool { return p.legacyFamilies }) {
+	if t.families == "" && level < feature.IPv4First {
 		t.families = policy.FamiliesTogether
 	}
 

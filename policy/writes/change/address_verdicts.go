@@ -103,18 +103,6 @@ func provenAddresses(s *policy.State, pool *policy.Pool) (passed, unrouted map[n
 	return passed, unrouted
 }
 
-// excuseUnjudgedAddresses keeps the addresses without a verdict in the answers when feature.ProvenAddresses begins, until
-// the leader has seen whether the vantages have a route to them.
-func (tx *txn) excuseUnjudgedAddresses() {
-	for _, o := range tx.Pools.Refs {
-		for _, id := range tx.AddressCheckIDs(&o.Spec) {
-			if !tx.Verdicts.Has(id) {
-				tx.Verdicts.Set(id, policy.Verdict{Check: id, Ramp: 100, Unrouted: true})
-			}
-		}
-	}
-}
-
 // deadAddresses returns the addresses of a pool that are down by a verdict of their own, each with that verdict.
 func deadAddresses(s *policy.State, pool *policy.Pool) map[netip.Addr]*policy.Verdict {
 	dead := map[netip.Addr]*policy.Verdict{}
