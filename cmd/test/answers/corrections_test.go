@@ -32,7 +32,13 @@ var corrections = []correction{
 		return d.together() && d.failing(d.was.a+d.was.aaaa+d.was.txt) && d.hasResort(d.is.a+d.is.aaaa+d.is.txt)
 	}},
 	{"IPv6 never moves an IPv4 client", "93ab5853", func(d difference) bool {
-		return d.config.Services[0].Families == "" && d.has(policy.IPv4) && d.has(policy.IPv6)
+		if d.config.Services[0].Families != "" || !d.has(policy.IPv4) || !d.has(policy.IPv6) {
+			return false
+		}
+
+		// With families: independent, IPv6 still has a say in the choice between a hostname and addresses.
+		mixed := strings.Contains(jsonOf(d.Document["pools"]), `"hostname"`)
+		return d.was == d.withFamilies(policy.FamiliesTogether) && (mixed || d.is.a == d.withFamilies(policy.FamiliesIndependent).a)
 	}},
 }
 

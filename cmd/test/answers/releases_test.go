@@ -59,6 +59,8 @@ type difference struct {
 	config  *policy.Config
 	aliased bool // some client of the scenario now gets a CNAME
 	was, is replies
+
+	withFamilies func(value string) replies // what the client would now get if the service set families
 }
 
 // explain returns the corrections that lead from the first replies in history, which the first of the releases gave, to
@@ -123,6 +125,17 @@ func TestUpgradesMoveNobody(t *testing.T) {
 			valid++
 		}
 
+		pinned := map[string][]string{}
+		withFamilies := func(value string) []string {
+			if pinned[value] == nil {
+				other := *c
+				other.Services = slices.Clone(c.Services)
+				other.Services[0].Families = value
+				pinned[value] = answersOf(t, withPassedAddresses(sc.state(&other, feature.Latest)), table)
+			}
+			return pinned[value]
+		}
+
 		for i, release := range releases {
 			then := recorded[i][seed]
 			if len(then) == 0 {
@@ -141,6 +154,7 @@ func TestUpgradesMoveNobody(t *testing.T) {
 				history = append(history, repliesOf(now, client))
 
 				d := difference{scenario: &sc, config: c, aliased: strings.Contains(strings.Join(now, ""), "@")}
+				d.withFamilies = func(value string) replies { return repliesOf(withFamilies(value), client) }
 				names, ok := d.explain(history, releases[i:])
 				for _, name := range names {
 					explained[name]++
