@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/zones/zonefile"
 )
 
@@ -139,12 +140,15 @@ func (e *evaluator) serviceWarnings(svc *policy.Service, name dnszone.Name) (lis
 	}
 
 	given := &dnszone.Owner{RRsets: flat.Sets}
-	for _, set := range e.rrsets(svc, e.state.Editions.Ref(flat.Zone.Key()).Follows, false) {
+	sets := e.rrsets(svc, e.state.Editions.Ref(flat.Zone.Key()).Follows, false)
+	usesIPv4 := e.state.Feature >= feature.IPv4First && slices.ContainsFunc(sets, hasIPv4)
+	for _, set := range sets {
 		typ, got := zonefile.TypeString(set.Type), given.Find(set.Type)
 		switch {
 		case len(set.Data) > maxRecordsPerType:
 			list = append(list, fmt.Sprintf("secondaries get only %d of the %d %s records of %s, because BIND rejects a zone with more; split the service's endpoints", maxRecordsPerType, len(set.Data), typ, name))
 		case hasData(set):
+		case usesIPv4 && set.Type == dnszone.TypeAAAA && (got == nil || isEmpty(*got)): // the nodes answer alike
 		case got != nil && isEmpty(*got):
 			list = append(list, fmt.Sprintf("secondaries have no %s records for %s, because the service gives a client without a location none; add a default, or leave the secondaries out of the NS records", typ, name))
 		default:

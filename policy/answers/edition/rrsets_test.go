@@ -28,14 +28,15 @@ func TestSignedZoneFillsEmptyAddresses(t *testing.T) {
 		main, standby     policy.Status
 		drained, unproven bool
 		want              string
+		warns             bool
 	}{
 		"all is up":               {level: feature.Latest, main: up, standby: up, want: "[192.0.2.1 2001:db8::1]"},
 		"main is down":            {level: feature.Latest, main: down, standby: up, want: "[192.0.2.2]"},
 		"main is drained":         {level: feature.Latest, main: up, standby: up, drained: true, want: "[192.0.2.2]"},
-		"all is down":             {level: feature.Latest, main: down, standby: down, want: "[192.0.2.1 2001:db8::1]"},
+		"all is down":             {level: feature.Latest, main: down, standby: down, want: "[192.0.2.1 2001:db8::1]", warns: true},
 		"IPv6 has never passed":   {level: feature.Latest, main: up, standby: up, unproven: true, want: "[192.0.2.1]"},
-		"that, and all is down":   {level: feature.Latest, main: down, standby: down, unproven: true, want: "[192.0.2.1]"},
-		"main is down, old level": {level: old, main: down, standby: up, want: "[192.0.2.2 2001:db8::1]"},
+		"that, and all is down":   {level: feature.Latest, main: down, standby: down, unproven: true, want: "[192.0.2.1]", warns: true},
+		"main is down, old level": {level: old, main: down, standby: up, want: "[192.0.2.2 2001:db8::1]", warns: true},
 	} {
 		var config policy.Config
 		if err := json.Unmarshal([]byte(failoverConfig), &config); err != nil {
@@ -62,7 +63,9 @@ func TestSignedZoneFillsEmptyAddresses(t *testing.T) {
 		}
 
 		var got []netip.Addr
-		for _, set := range newEvaluator(s).flat(zone, &config.Services[0], true).Sets {
+		e, svc := newEvaluator(s), &config.Services[0]
+		flat := e.flat(zone, svc, true)
+		for _, set := range flat.Sets {
 			for _, data := range set.Data {
 				address, _ := netip.AddrFromSlice(data)
 				got = append(got, address)
@@ -70,6 +73,13 @@ func TestSignedZoneFillsEmptyAddresses(t *testing.T) {
 		}
 		if fmt.Sprint(got) != c.want {
 			t.Errorf("%s: secondaries get %v, want %s", name, got, c.want)
+		}
+
+		www := dnszone.MustName("www.example.com")
+		s.Flats.Set(www.Key(), flat)
+		s.Editions.Set(zone.Key(), policy.ZoneVersion{Follows: true})
+		if list := e.serviceWarnings(svc, www); (list != nil) != c.warns {
+			t.Errorf("%s: got the warnings %q, want some: %v", name, list, c.warns)
 		}
 	}
 }
