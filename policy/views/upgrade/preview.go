@@ -21,7 +21,7 @@ type Service struct {
 	Changes []Change // may be shared with other services
 }
 
-// A Change is one way in which a service's answers would change. It names no object, so that services can be grouped.
+// A Change is one way in which a service's answers would change. It does not name the service, so that services can be grouped.
 type Change struct {
 	Text string
 	Keep string // the setting that keeps the old behaviour, or "" if there is none

@@ -102,7 +102,11 @@ func TestPreview(t *testing.T) {
 		},
 		"IPv6 on the standby": {
 			service: pinned + "steer: {failover: [{pool: us}, {pool: dual}]}",
-			want:    []string{"other addresses at once|families: together", "every server fails|families: together"},
+			want:    []string{"at once: IPv4 answers move from eu to us; IPv6 answers become empty|families: together", "every server fails|families: together"},
+		},
+		"IPv6 on the standby, in a drain": {
+			service: pinned + "steer: {failover: [{pool: us}, {pool: dual}]}", changes: []change.Body{change.PutControl{Target: "pool/us", Action: policy.Drain}},
+			want: []string{"overrides end: IPv4 answers move from eu to us; IPv6 answers become empty|families: together"},
 		},
 		"explicit families": {service: pinned + "families: together, steer: {failover: [{pool: us}, {pool: dual}]}"},
 		"IPv6 on the second standby": {
@@ -133,6 +137,19 @@ func TestPreview(t *testing.T) {
 		}) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
+	}
+}
+
+func TestPreviewOfUnprovenAddress(t *testing.T) {
+	s := stateWith(t, testPools+"services: [{name: www.example.com, ttl: 60, steer: {pool: twice}}]")
+	v, _ := s.Verdicts.Get("twice/a@plain#192.0.2.8")
+	v.Status, v.PassedIPv4, v.PassedIPv6 = policy.Down, false, false
+	s.Verdicts.Set(v.Check, v)
+
+	const want = "at once: addresses that have never passed a probe leave"
+	list, err := Preview(nil, s, feature.SafeDefaults)
+	if err != nil || len(list) != 1 || !strings.Contains(list[0].Changes[0].Text, want) {
+		t.Errorf("got %q and %v, want %q", list, err, want)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/answers/steer"
 	"github.com/meridian-gtm/meridian/policy/answers/whatif"
 )
@@ -15,21 +16,36 @@ import (
 type situation struct {
 	text    string
 	differs func(was, is *world, id string) bool
+	in      func(*world) *snapshot.Snapshot // if not nil, the snapshot whose difference is described
+}
+
+// situationIn returns the situation that one of a world's snapshots stands for.
+func situationIn(text string, in func(*world) *snapshot.Snapshot) situation {
+	return situation{text: text, in: in, differs: func(was, is *world, id string) bool {
+		return !serviceIn(in(was), id).AnswersLike(serviceIn(in(is), id))
+	}}
+}
+
+// describe returns the text for a service whose answers differ in the situation.
+func (s situation) describe(was, is *world, id string) string {
+	if s.in != nil {
+		if parts := differences(s.in(was), s.in(is), id); parts != nil {
+			return s.text + ": " + strings.Join(parts, "; ")
+		}
+	}
+	return s.text
 }
 
 // routing lists the situations in which something works. Only the first that shows a difference is reported, because
 // the later ones would repeat it.
 var routing = []situation{
-	{"some clients get other addresses at once", func(was, is *world, id string) bool {
-		return !was.service(id).AnswersLike(is.service(id))
-	}},
-	{"some clients get other addresses if IPv6 fails", func(was, is *world, id string) bool {
-		return !serviceIn(was.deadIPv6, id).AnswersLike(serviceIn(is.deadIPv6, id))
-	}},
-	{"some clients get other addresses after a failover", differsInFailovers},
+	situationIn("some clients get other addresses at once", func(w *world) *snapshot.Snapshot { return w.now }),
+	situationIn("some clients get other addresses once the drains and overrides end", func(w *world) *snapshot.Snapshot { return w.uncontrolled }),
+	situationIn("some clients get other addresses if IPv6 fails", func(w *world) *snapshot.Snapshot { return w.deadIPv6 }),
+	{text: "some clients get other addresses after a failover", differs: differsInFailovers},
 }
 
-var outage = situation{"clients get other addresses if every server fails its checks", differsInOutage}
+var outage = situation{text: "clients get other addresses if every server fails its checks", differs: differsInOutage}
 
 // A pin is a value that a service had by default at an earlier level.
 type pin struct {
@@ -78,7 +94,7 @@ func (c *comparison) steeringChanges(id string) (list []Change, err error) {
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, Change{s.text, keep})
+		list = append(list, Change{s.describe(c.was, c.is, id), keep})
 	}
 
 	if c.was.hasChoice(id) {

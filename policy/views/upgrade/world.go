@@ -11,8 +11,9 @@ import (
 
 // A world is one state, compiled.
 type world struct {
-	now      *snapshot.Snapshot
-	deadIPv6 *snapshot.Snapshot // with the IPv6 addresses down that have probes of their own
+	now          *snapshot.Snapshot
+	deadIPv6     *snapshot.Snapshot // with the IPv6 addresses down that have probes of their own
+	uncontrolled *snapshot.Snapshot // without drains and overrides
 }
 
 // newWorld compiles a state. prev may be nil.
@@ -22,7 +23,18 @@ func newWorld(prev *snapshot.Snapshot, s *policy.State) (*world, error) {
 		return nil, err
 	}
 
-	w, failed := &world{now, now}, s.Clone()
+	w := &world{now, now, now}
+	if s.Controls.Len() > 0 {
+		lifted := s.Clone()
+		for id := range s.Controls.Refs {
+			lifted.Controls.Delete(id)
+		}
+		if w.uncontrolled, err = now.Replicated(lifted); err != nil {
+			return nil, err
+		}
+	}
+
+	failed := s.Clone()
 	for _, check := range s.AllChecks() {
 		if v, _ := s.Verdicts.Get(check.ID); check.Address.Is6() && v.Status == policy.Up {
 			v.Status = policy.Down // the rest records that the address has passed before
