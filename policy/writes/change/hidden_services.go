@@ -102,6 +102,10 @@ func overrideWarnings(before, after *policy.State, list []impact.Override) []str
 		}
 	}
 
+	if after.Feature >= feature.Unsteered { // the clients of deleted AAAA records use the service, which needs no warning
+		list = slices.DeleteFunc(list, func(o impact.Override) bool { return o.Removed && o.Type == dnszone.TypeAAAA })
+	}
+
 	warnings := impact.Warnings(list)
 	steered := (&txn{State: after, base: before}).steeredNameLookup()
 	for _, key := range after.Fetched.Touched(before.Fetched) {

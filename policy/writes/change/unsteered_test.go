@@ -203,3 +203,12 @@ func TestServiceHidesAAAAOfPrimary(t *testing.T) {
 		mustEqual(t, "serial rose", cl.s.ServedSerial(theirs) > serial, true)
 	}
 }
+
+func TestDeletingUnsteeredIPv6GivesNoWarning(t *testing.T) {
+	cl := startIPv4Cluster(t)
+	cl.accept(addAAAA("www.example.com"))
+
+	unset := EditZone{Zone: name("example.com"), Updates: []Update{{Op: DeleteRRset, Name: name("www.example.com"), Type: dnszone.TypeAAAA}}}
+	mustWarn(t, cl.fork().accept(unset), "no longer override")
+	mustList(t, "warnings", cl.withLevel(feature.Unsteered).accept(unset).Warnings)
+}
