@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"github.com/gin-gonic/gin"
@@ -19,7 +20,7 @@ func (s *server) ListServers(c *gin.Context, params api.ListServersParams) {
 	controlled := map[string]policy.EndpointHealth{}
 	s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {
 		item := suggest.Health{State: h.State, Controls: h.Controls, Unmonitored: len(h.Checks) == 0}
-		if h.State != "up" {
+		if h.State != "up" || slices.ContainsFunc(h.AddressHealth, func(a policy.AddressStatus) bool { return a.Withheld }) {
 			_, cause := status.Cause(h)
 			item.Why = cmp.Or(h.Why, cause)
 		}

@@ -123,6 +123,24 @@ func TestDualStackServerIsListedOnce(t *testing.T) {
 	}
 }
 
+func TestServerListNamesWithheldAddresses(t *testing.T) {
+	t.Parallel()
+	s := newSmallTeam(t)
+	s.reads("server add eu-central=192.0.2.73+2001:db8::73 --service one.example.com --no-probe", "Applied")
+	s.reads("server list 192.0.2.73", "its address 2001:db8::73 has never passed a probe, and is not served")
+}
+
+func TestIPv6OnStandbyIsExplainedOnce(t *testing.T) {
+	t.Parallel()
+	s := newSmallTeam(t)
+	s.reads("service create three.example.com --check tcp://:80 --no-probe --failover --server us-east=192.0.2.81 --server eu-central=192.0.2.82", "Created")
+
+	out := s.reads("server add eu-central=192.0.2.82+2001:db8::82 --service three.example.com --no-probe", "Applied")
+	if n := strings.Count(out, "is served only after a failover"); n != 1 {
+		t.Errorf("got %d explanations, want 1:\n%s", n, out)
+	}
+}
+
 // The node applies one rule to all of a server's endpoints, whichever of its addresses they have.
 func TestNodeDecidesStateOfDualStackServer(t *testing.T) {
 	t.Parallel()
@@ -175,6 +193,12 @@ func TestOutageOfOneFamilySaysSo(t *testing.T) {
 	s.reads("server replace 192.0.2.71 192.0.2.71+2001:db8::71 --service one.example.com --no-probe", "Applied")
 	s.node.SetVerdict("one-us-east/server-1@one", policy.Up)
 	s.node.SetVerdict("one-us-east/server-1@one#2001:db8::71", policy.Up)
+
+	// By default, AAAA would become empty, and the clients would use IPv4.
+	const together = "services: [{name: one.example.com, families: together, steer: {nearest: [{pool: one-us-east}, {pool: one-eu-central}]}}]"
+	if out, _ := runLine(t, s.addr, "apply --yes -f -", together); !strings.Contains(out, "Applied") {
+		t.Fatal(out)
+	}
 
 	s.fail("one-us-east/server-1@one")
 	s.reads("status", "one.example.com is down over IPv6")

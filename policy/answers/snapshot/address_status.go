@@ -89,3 +89,22 @@ func someDead(list []policy.AddressStatus) string {
 	}
 	return DeadAddresses(list)
 }
+
+// someWithheld returns a sentence that names those of an endpoint's addresses that wait for a probe to pass, or "" if there
+// are none.
+func someWithheld(list []policy.AddressStatus) string {
+	var names []string
+	for _, a := range list {
+		if a.Withheld {
+			names = append(names, a.Address.String())
+		}
+	}
+
+	switch len(names) {
+	case 0:
+		return ""
+	case 1:
+		return "its address " + names[0] + " has never passed a probe, and is not served"
+	}
+	return "its addresses " + message.List(names, maxNamedAddresses) + " have never passed a probe, and are not served"
+}

@@ -82,6 +82,9 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 	if h.State == grade.Unknown && facts.Status == policy.Up {
 		h.Why = cmp.Or(h.Why, "too few nodes and agents can probe it")
 	}
+	if facts.Status == policy.Up {
+		h.Why = cmp.Or(h.Why, someWithheld(h.AddressHealth))
+	}
 	return h
 }
 

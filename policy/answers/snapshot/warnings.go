@@ -278,8 +278,13 @@ func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 	return list
 }
 
-// standbyWarnings warns of a standby that gets the IPv6 clients only because the first choice has no IPv6 address.
+// standbyWarnings warns of a standby that has IPv6 addresses while the first choice has none. It gets either no IPv6
+// clients, or all.
 func (svc *Service) standbyWarnings(tree *steer.Tree) []string {
+	if first, standby := tree.IdleIPv6Standby(); first != "" {
+		return []string{fmt.Sprintf("service %s: %s has no IPv6 address, so its clients use IPv4, and the IPv6 of the standby %s is served only after a failover; to serve IPv6 now, give the first choice an IPv6 address", svc.ID, first, standby)}
+	}
+
 	first, standby := tree.IPv6Standby()
 	if first == "" {
 		return nil

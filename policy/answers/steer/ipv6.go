@@ -96,6 +96,15 @@ func (t *Tree) aliasRegions(e evaluation, dual map[string]bool) (regions []strin
 // IPv6 addresses, and so gets the IPv6 clients. They are "" if there is none.
 func (t *Tree) IPv6Standby() (first, standby string) { return t.Root.ipv6Standby(t.FollowsIPv4()) }
 
+// IdleIPv6Standby is like IPv6Standby for a standby whose IPv6 addresses wait for a failover, because AAAA answers follow
+// the A answers.
+func (t *Tree) IdleIPv6Standby() (first, standby string) {
+	if serving, _ := t.IPv6Standby(); serving != "" {
+		return "", ""
+	}
+	return t.Root.ipv6Standby(false)
+}
+
 func (n *Node) ipv6Standby(followsIPv4 bool) (first, standby string) {
 	lacks := func(has func(policy.AnswerKind) bool) bool { return has(policy.IPv4) && !has(policy.IPv6) }
 	if n.Pool != nil && n.Role == "" && !followsIPv4 {
