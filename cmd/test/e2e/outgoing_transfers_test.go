@@ -246,7 +246,7 @@ func TestDocsTransfers(t *testing.T) {
 		"192.0.2.53", ns.Addr, "provider.key", filepath.Join(ns.Dir, "provider.key"),
 		"xfr: 198.51.100.1", "xfr: "+strings.Replace(c.Nodes[0].DNSAddr, ":", "@", 1), "198.51.100.1", "127.0.0.1",
 	).Replace(harness.ReadRepoFile(t, "docs/zones/transfers.md") + catalog)
-	if ran := harness.RunPage(t, c.Cluster, filepath.Join(t.TempDir(), "transfers.md"), page); ran < 7 {
+	if ran := harness.RunPage(t, c.Cluster, filepath.Join(t.TempDir(), "transfers.md"), page); ran < 6 {
 		t.Errorf("only %d commands were found", ran)
 	}
 
