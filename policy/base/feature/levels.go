@@ -150,6 +150,15 @@ const (
 	HashedNames     = 21 // a zone that is newly signed gets NSEC3
 	NarrowGrants    = 21 // a new TSIG grant without types leaves out NS, SOA and DS
 	UserAgents      = 21 // HTTP monitors can set the User-Agent
+
+	ForcedDrains = 21 // an immediate drain needs a working destination, unless it is forced
+
+	KeptNames   = 21 // every cluster gets the rule against mass deletions
+	SparedZones = 21 // a document does not delete the transfers and secondary zones that no file has written
+
+	ClusterPassphrase = 21 // every cluster has a passphrase for its backups, and the state records whether it has been shown
+
+	RestoredDrains = 21 // a restore brings back no drain that has ended, and keeps those of a real failover as such
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
