@@ -200,9 +200,8 @@ func (s *State) TTLLeadTime() units.Duration {
 
 // Settings of break-glass access, by which an operator drains on a single node in an emergency.
 const (
-	LocalDrainLife    = units.Duration(time.Hour) // default lifetime of a local drain
-	MaxLocalDrainLife = units.Duration(24 * time.Hour)
-	localPrefix       = "local-"
+	LocalDrainLife = units.Duration(24 * time.Hour) // the default and longest lifetime of a local drain or suspension
+	localPrefix    = "local-"
 
 	// SocketName is the file name of the API's Unix socket in the data directory. Only callers on the machine can open
 	// it.

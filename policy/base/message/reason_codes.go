@@ -2,7 +2,7 @@ package message
 
 // Codes of refusals, problems and warnings that programs act on. The API returns them beside the text.
 const (
-	NeedsForce     = "needs-force"     // the change deletes so much that it needs force
+	NeedsForce     = "needs-force"     // the change deletes so much, or drains so unsafely, that it needs force
 	NeedsReview    = "needs-review"    // a review rule requires a draft
 	NeedsReplace   = "needs-replace"   // records are in a service's way, and replaceRecords would delete them
 	InUse          = "in-use"          // the change deletes an object that others refer to

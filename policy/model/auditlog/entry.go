@@ -67,6 +67,7 @@ type Entry struct {
 	Object   string   `json:"object,omitempty"`   // the object changed, if there is just one
 	Reason   string   `json:"reason,omitempty"`   // given by the caller
 	Override []string `json:"override,omitempty"` // names of the safety rules that the change was allowed to break
+	Forced   bool     `json:"forced,omitempty"`   // it drained with force, from feature.ForcedDrains
 	Revision uint64   `json:"revision,omitempty"` // the revision created; 0 if none
 	Undoes   uint64   `json:"undoes,omitempty"`   // the revision that it undid, from feature.Undos
 	Refused  string   `json:"refused,omitempty"`  // why nothing changed; from feature.Codes, only the kind and the broken rules

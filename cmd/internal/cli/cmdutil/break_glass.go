@@ -23,7 +23,7 @@ type BreakGlassFlags struct {
 func (b *BreakGlassFlags) AddFlags(c *cobra.Command) {
 	usage := "act on this node only, while it is behind or has no leader"
 	if c.Flags().Lookup("for") != nil {
-		usage += "; such drains last 1h (--for: up to 24h)"
+		usage += "; such drains last 24h (--for: less)"
 	}
 
 	c.Flags().BoolVar(&b.Enabled, "break-glass", false, usage)

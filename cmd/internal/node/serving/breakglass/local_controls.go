@@ -174,8 +174,8 @@ func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration uni
 	}
 
 	switch {
-	case duration < 0 || duration > policy.MaxLocalDrainLife:
-		return c, apierr.Errorf(apierr.Invalid, "a local drain can last up to %v, not %v", policy.MaxLocalDrainLife, duration)
+	case duration < 0 || duration > policy.LocalDrainLife:
+		return c, apierr.Errorf(apierr.Invalid, "a local drain can last up to %v, not %v", policy.LocalDrainLife, duration)
 	case strings.TrimSpace(c.Reason) == "":
 		return c, apierr.Errorf(apierr.Invalid, `a drain needs a reason (--reason, or "reason") for the next person on call`)
 	}

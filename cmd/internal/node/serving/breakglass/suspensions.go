@@ -68,7 +68,7 @@ func (ctl *Controller) Suspend(ctx context.Context, id string) (until time.Time,
 	at := slices.IndexFunc(list, func(s suspension) bool { return s.ID == id })
 	if at < 0 {
 		at = len(list)
-		list = append(list, suspension{ID: id, Target: drain.Target, Until: ctl.Now().Add(time.Duration(policy.MaxLocalDrainLife))})
+		list = append(list, suspension{ID: id, Target: drain.Target, Until: ctl.Now().Add(time.Duration(policy.LocalDrainLife))})
 	}
 
 	ctl.setSuspensions(list)
