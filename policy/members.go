@@ -38,6 +38,10 @@ type Cluster struct {
 	// OldKeys and OldPassphrases hold the sealed cluster keys and passphrases that open old backups, oldest first.
 	OldKeys        [][]byte `json:"oldKeys,omitempty"`
 	OldPassphrases [][]byte `json:"oldPassphrases,omitempty"`
+
+	// PassphraseShown is set once an admin has read the passphrase that is derived from the present cluster key. It needs
+	// feature.ClusterPassphrase.
+	PassphraseShown bool `json:"passphraseShown,omitempty"`
 }
 
 // A LevelRise records a rise of the feature level.

@@ -19,6 +19,6 @@ const (
 	PassphraseCluster = "cluster" // the cluster's present one
 	PassphraseOwn     = "own"     // somebody has put another one into the node's file
 	PassphraseRetired = "retired" // one that the cluster has replaced, in a file that the node cannot update
-	PassphraseNone    = "none"    // the backups are sealed with the cluster key
+	PassphraseNone    = "none"    // the backups are sealed with the cluster key; only in 0.9.0
 	PassphraseUnknown = "unknown" // the file is unusable, or the node lacks the cluster key
 )

@@ -29,8 +29,6 @@ type ClusterStatus struct {
 
 	// Expiring lists servers' certificates that the other members' probes found about to expire.
 	Expiring []SeenCertificate `json:"-"`
-	// NoBackups is set if every node has said that it schedules no backups.
-	NoBackups bool `json:"-"`
 	// NeedsJoinToken is set if a node is deployed to join unattended, as under Helm.
 	NeedsJoinToken bool `json:"-"`
 	// UnderChart is set if this node is a pod of the Helm chart, so that advice must name its values.

@@ -51,30 +51,6 @@ func TestStatusHasVersionAndClock(t *testing.T) {
 	}
 }
 
-// The lack of backups is known only while every node says so.
-func TestStatusKnowsOfNoBackups(t *testing.T) {
-	first := nodetest.NodeConfig(t, "ns1")
-	n1, _ := startNode(t, first)
-	second := nodetest.NodeConfig(t, "ns2", first.Cluster.Listen)
-	_, stop := startNode(t, second)
-	nodetest.Eventually(t, "both say that they take none", func() bool {
-		c := n1.BriefCluster(t.Context())
-		return len(c.Members) == 2 && c.NoBackups
-	})
-
-	stop()
-	if n1.BriefCluster(t.Context()).NoBackups {
-		t.Error("got NoBackups, although ns2 cannot be asked")
-	}
-
-	second.Backup.Dir = t.TempDir()
-	startNode(t, second)
-	nodetest.Eventually(t, "ns2 answers, and takes backups", func() bool {
-		c := n1.BriefCluster(t.Context())
-		return c.Members[0].Reachable && c.Members[1].Reachable && !c.NoBackups
-	})
-}
-
 // A node reports its own problems, and the others include them in the cluster status.
 func TestStatusIncludesPeersAlarms(t *testing.T) {
 	first := nodetest.NodeConfig(t, "ns1")

@@ -169,24 +169,6 @@ func adviseOnLostEdges(p *problem, c policy.ClusterStatus) {
 	}
 }
 
-// backupAdvice advises backups, if the cluster has zones and no node takes any.
-func backupAdvice(c policy.ClusterStatus, s *policy.State) []problem {
-	if !c.NoBackups || s.Zones.Len() == 0 {
-		return nil
-	}
-
-	p := problem{rank: rankAdvice,
-		Kind: "set-up", Tone: toneUnknown, Summary: "No node takes scheduled backups",
-		Next: "Unless you run meridian backup regularly, run this on two nodes or more", Command: "sudo meridian schedule-backups",
-		Manual: "/docs/operate/backup#schedule-backups"}
-	if c.UnderChart {
-		p.Next = "Unless you run meridian backup regularly, set config.backup in the Helm values"
-		p.Command = ""
-		p.Manual = "/docs/operate/kubernetes#backups"
-	}
-	return []problem{p}
-}
-
 // voterAdvice says what would stop with a region that holds half of the voters.
 func voterAdvice(c policy.ClusterStatus) []problem {
 	var members []policy.Member

@@ -30,8 +30,7 @@ type StatusReply struct {
 
 	Revision uint64 `json:"revision,omitempty"` // of its state
 
-	NoBackups bool   `json:"noBackups,omitempty"` // it schedules none
-	Leader    string `json:"leader,omitempty"`    // label of the leader that it follows
+	Leader string `json:"leader,omitempty"` // label of the leader that it follows
 
 	PassphraseID string `json:"passphraseID,omitempty"` // tells hand-written backup passphrases apart
 	Unattended   bool   `json:"unattended,omitempty"`   // it joins by itself after losing its data, as under Helm

@@ -149,9 +149,7 @@ func (svc *Service) addDistantViews(ctx context.Context, replies []rpc.Reply[rpc
 // addMembers adds each member's status, and how many members the cluster can lose.
 func (svc *Service) addMembers(c *policy.ClusterStatus, found survey) {
 	reached := map[string]bool{}
-	c.NoBackups = len(found.replies) > 0
 	for _, r := range found.replies {
-		c.NoBackups = c.NoBackups && (r.Agent || r.Value.NoBackups || (r.Edge && r.Err != nil))
 		c.NeedsJoinToken = c.NeedsJoinToken || (!r.Agent && r.Value.Unattended)
 
 		st := r.Value.MemberStatus

@@ -52,7 +52,6 @@ func (svc *Service) reply(req rpc.StatusRequest) rpc.StatusReply {
 		RaisedIn:     svc.Upgrade.RaisedIn(svc.State(), time.Now()),
 		Revision:     svc.State().Revision,
 		DNSChecks:    svc.DNSReach.VoterResults(),
-		NoBackups:    svc.Config.Backup.Dir == "",
 		PassphraseID: svc.Backups.PassphraseID(),
 		Unattended:   svc.Config.Cluster.WaitForPeers,
 		Leader:       svc.Leaders.LeaderLabel(),
