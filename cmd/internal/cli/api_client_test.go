@@ -29,7 +29,7 @@ func TestFailoverToNextAddress(t *testing.T) {
 	refusing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
 	t.Cleanup(refusing.Close)
 
-	out, code := runArgs(t, "http://127.0.0.1:1,"+refusing.URL+","+good.URL, "drain", "region/us-east", "--reason", "x")
+	out, code := runArgs(t, "http://127.0.0.1:1,"+refusing.URL+","+good.URL, "drain", "region/us-east", "--reason", "x", "--no-wait")
 	if code != 0 || !strings.Contains(out, "Drained region/us-east") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
@@ -53,7 +53,7 @@ func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 	t.Cleanup(lossy.Close)
 
 	good := apiServer(t, node)
-	out, code := runArgs(t, lossy.URL+","+good.URL, "drain", "region/us-east", "--reason", "x", "-o", "json")
+	out, code := runArgs(t, lossy.URL+","+good.URL, "drain", "region/us-east", "--reason", "x", "--no-wait", "-o", "json")
 	var created struct{ Replayed bool }
 	if err := json.Unmarshal([]byte(out), &created); code != 0 || err != nil || !created.Replayed {
 		t.Errorf("exit code %d, %v: %s", code, err, out)
@@ -101,7 +101,7 @@ func TestRequestsCarryTheVersion(t *testing.T) {
 		}
 		node.ServeHTTP(w, r)
 	})
-	mustRunLine(t, addr, "drain us-east --reason r", "")
+	mustRunLine(t, addr, "drain us-east --reason r --no-wait", "")
 
 	unattended, err := cmdutil.ConnectTo(addr, webtest.Token, "") // as a sidecar does
 	if err == nil {

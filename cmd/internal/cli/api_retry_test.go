@@ -46,13 +46,13 @@ func newUnsureNode(t *testing.T, unknown int64) (n *unsureNode, url string) {
 func TestUnknownOutcomeIsRetried(t *testing.T) {
 	t.Parallel()
 	node, url := newUnsureNode(t, 1)
-	out, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x")
+	out, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x", "--no-wait")
 	if code != 0 || !strings.Contains(out, "The outcome is unknown; retrying") || node.State().Controls.Len() != 1 {
 		t.Errorf("exit code %d, %d controls: %s", code, node.State().Controls.Len(), out)
 	}
 
 	node.FailWrites(apierr.Errorf(apierr.Unavailable, "no leader"))
-	if out, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x"); code != 1 || strings.Contains(out, "retrying") {
+	if out, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x", "--no-wait"); code != 1 || strings.Contains(out, "retrying") {
 		t.Errorf("a certain refusal: exit code %d: %s", code, out)
 	}
 }
@@ -91,7 +91,7 @@ func TestWriteWithoutResponseIsRetried(t *testing.T) {
 		"gateway timeout":   proxyError(http.StatusGatewayTimeout),
 	} {
 		node := loadedNode(t)
-		out, code := runArgs(t, newFailingProxy(t, node, response), "drain", "region/us-east", "--reason", "x")
+		out, code := runArgs(t, newFailingProxy(t, node, response), "drain", "region/us-east", "--reason", "x", "--no-wait")
 		if code != 0 || !strings.Contains(out, "The outcome is unknown; retrying") || node.State().Controls.Len() != 1 {
 			t.Errorf("%s: exit code %d, %d controls: %s", name, code, node.State().Controls.Len(), out)
 		}
@@ -106,13 +106,13 @@ func TestRefusalAfterUnknownOutcome(t *testing.T) {
 		io.WriteString(w, `{"kind":"too-many","status":429,"detail":"slow down"}`)
 	}
 	url := newFailingProxy(t, loadedNode(t), proxyError(http.StatusGatewayTimeout), tooMany)
-	out, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x")
+	out, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x", "--no-wait")
 	if code != 1 || !strings.Contains(out, "--request-id") || !strings.Contains(out, "slow down") {
 		t.Errorf("a node's own refusal: exit code %d: %s", code, out)
 	}
 
 	url = newFailingProxy(t, loadedNode(t), proxyError(http.StatusGatewayTimeout))
-	out, code = runArgs(t, url, "drain", "region/atlantis", "--reason", "x")
+	out, code = runArgs(t, url, "drain", "region/atlantis", "--reason", "x", "--no-wait")
 	if code == 0 || !strings.Contains(out, "retrying") || strings.Contains(out, "may or may not") {
 		t.Errorf("a refusal that the cluster has recorded: exit code %d: %s", code, out)
 	}
@@ -135,13 +135,13 @@ func TestRequestIDRepeatsAWrite(t *testing.T) {
 	t.Cleanup(func() { cmdutil.RetryFor = usual })
 	cmdutil.RetryFor = time.Nanosecond
 
-	failure, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x")
+	failure, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x", "--no-wait")
 	if code == 0 {
 		t.Fatalf("the outcome became known: %s", failure)
 	}
 
 	_, id, _ := strings.Cut(regexp.MustCompile(`--request-id \w+`).FindString(failure), " ")
-	out, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x", "--request-id", id)
+	out, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x", "--no-wait", "--request-id", id)
 	if code != 0 || node.State().Controls.Len() != 1 {
 		t.Errorf("after %q: exit code %d, %d controls: %s", failure, code, node.State().Controls.Len(), out)
 	}

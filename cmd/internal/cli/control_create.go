@@ -31,7 +31,7 @@ type controlFlags struct {
 	steps               []int
 	pauseWhen, backWhen []string
 	breakGlass          cmdutil.BreakGlassFlags
-	wait, yes           bool
+	wait, noWait, yes   bool
 	requireSafe         bool
 	untilBelow, timeout string
 	floor               float64
@@ -122,6 +122,9 @@ func (f *controlFlags) waitPlan() (*drainWait, error) {
 		w.percentage = cmp.Or(w.percentage, defaultUntilBelow)
 	}
 
+	if f.noWait && (f.wait || w.percentage != "") {
+		return nil, errors.New("--no-wait cannot be used with --wait, --until-below or --require-safe")
+	}
 	if f.requireSafe && f.body.GiveWay {
 		return nil, errors.New("--require-safe cannot be used with --give-way: clients can return at any time, so such a drain is never safe")
 	}

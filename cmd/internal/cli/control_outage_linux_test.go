@@ -15,10 +15,10 @@ func TestDrainAsksBeforeOutage(t *testing.T) {
 		line, typed  string
 		asks, drains bool
 	}{
-		{"drain region/us-east --reason x", "n\n", true, false},
-		{"drain region/us-east --reason x", "y\n", true, true},
-		{"drain region/us-east --reason x --yes", "n\n", false, true},
-		{"drain region/eu-central --reason x", "n\n", false, true},
+		{"drain region/us-east --reason x --no-wait", "n\n", true, false},
+		{"drain region/us-east --reason x --no-wait", "y\n", true, true},
+		{"drain region/us-east --reason x --no-wait --yes", "n\n", false, true},
+		{"drain region/eu-central --reason x --no-wait", "n\n", false, true},
 	} {
 		node := loadedNode(t)
 		node.SetVerdict("web-eu/a@web", policy.Down)

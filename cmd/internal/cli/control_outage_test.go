@@ -49,7 +49,7 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 	node.SetVerdict("web-us-east/a@web", policy.Up)
 	run("apply -f -", "safetyRules: [{name: keep, atLeast: {healthy: true}}]", 1, "needs a minimum to count")
 	run("apply -f -", "safetyRules: [{name: keep, atLeast: {regions: 1, healthy: true}}]", 0, "")
-	run("drain region/us-east --reason x", "", 1, "--override keep")
+	run("drain region/us-east --reason x --no-wait", "", 1, "--override keep")
 	run("drain region/eu-central --reason x --wait", "", 0, "drained:")
 }
 
@@ -174,7 +174,7 @@ func TestDrainWarnsOfClientsThatStay(t *testing.T) {
 	} {
 		_, addr := dualStackNode(t, service+"\n    families: together")
 		for _, flags := range []string{"--dry-run", "--in 1h", ""} {
-			out, code := runLine(t, addr, "drain pool/main --reason x "+flags, "")
+			out, code := runLine(t, addr, "drain pool/main --reason x --no-wait "+flags, "")
 			if code != 0 || strings.Contains(out, warning) != want {
 				t.Errorf("%s, %s: got exit code %d, want 0 and the warning=%v:\n%s", service, flags, code, want, out)
 			}
@@ -196,7 +196,7 @@ services: [{name: spare.example.com, steer: {failover: [{pool: spare}, {pool: ot
 	if out, code := runLine(t, addr, "apply -f - --yes", spare("a")); code != 0 {
 		t.Fatalf("applying the spare pool: exit code %d, want 0: %s", code, out)
 	}
-	wantOutput(t, addr, "drain pool/spare --reason x", 0)
+	wantOutput(t, addr, "drain pool/spare --reason x --no-wait", 0)
 	node.SetVerdict("spare/a@web", policy.Down)
 
 	if out, _ := runLine(t, addr, "plan -f -", spare("b")); !strings.Contains(out, "No DNS answers change") {

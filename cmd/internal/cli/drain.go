@@ -81,6 +81,7 @@ applies until the last step, even during a pause.`,
 	f.breakGlass.AddFlags(c)
 	c.Flags().BoolVar(&f.body.GiveWay, "give-way", false, "serve TARGET anyway while nothing else works")
 	c.Flags().BoolVar(&f.wait, "wait", false, "wait until cached answers have expired")
+	c.Flags().BoolVar(&f.noWait, "no-wait", false, "return at once, although clients may remain")
 	c.Flags().StringVar(&f.untilBelow, "until-below", "", "also wait until less than this share of the traffic remains, such as 1% (implies --wait)")
 	c.Flags().BoolVar(&f.requireSafe, "require-safe", false, "exit with 0 only once TARGET is safe to power off (implies --until-below "+defaultUntilBelow+")")
 	c.Flags().Float64Var(&f.floor, "floor", 0, "with --until-below: also accept this rate from a source, in its own unit, such as 0.5 requests/s")

@@ -43,7 +43,7 @@ func (n teamNode) run(line, input string, wantCode int, want ...string) string {
 // drain starts a drain, and returns its ID.
 func (n teamNode) drain(args string) string {
 	n.t.Helper()
-	n.run("drain "+args+" --reason x", "", 0)
+	n.run("drain "+args+" --reason x --no-wait", "", 0)
 	controls := controlsOf(n.t, n.addr)
 	return controls[len(controls)-1].Id
 }

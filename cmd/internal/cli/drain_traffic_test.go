@@ -182,7 +182,7 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, {pool: copy
 		node.SetTime(start.Add(200 * time.Second))
 		logTraffic(node, "endpoint/main/big", start, 10_000, c.big)
 		logTraffic(node, "endpoint/main/small", start, 100, c.small)
-		runLine(t, addr, "drain pool/main --reason x", "")
+		runLine(t, addr, "drain pool/main --reason x --no-wait", "")
 
 		v := controlsOf(t, addr)[0]
 		if curveOf(v.Tail).Below(0.05) != (c.problem == "") || !strings.Contains(v.Tail.Problem, c.problem) || (c.problem != "" && v.Tail.State == "gone") {
@@ -226,7 +226,7 @@ func TestServersLearnOfDrains(t *testing.T) {
 	}
 
 	expect("serving")
-	runLine(t, addr, "drain region/us-east --reason x", "")
+	runLine(t, addr, "drain region/us-east --reason x --no-wait", "")
 	expect("drained")
 	node.SetTime(time.Unix(0, node.State().Clock))
 	expect("draining")
@@ -434,7 +434,7 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, {pool: copy
 			}
 		}
 
-		if out, code := runLine(t, addr, "drain pool/copy --reason x"+c.flags, ""); code != 0 {
+		if out, code := runLine(t, addr, "drain pool/copy --reason x --no-wait"+c.flags, ""); code != 0 {
 			t.Fatalf("draining pool/copy: exit code %d, want 0: %s", code, out)
 		}
 		if out, code := runLine(t, addr, "drain pool/main --reason x --timeout 1ms --until-below 1%", ""); code != c.code || !strings.Contains(out, c.want) {

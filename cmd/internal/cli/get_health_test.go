@@ -24,7 +24,7 @@ func TestHealthFilterMentionsDrainedServersThatAreDown(t *testing.T) {
 	node.SetVerdict("web-eu/a@web", policy.Up)
 	node.SetVerdict("web-us-east/a@web", policy.Down)
 	node.SetVerdict("web-us-east/b@web", policy.Up)
-	wantOutput(t, addr, "drain us-east --reason r", 0)
+	wantOutput(t, addr, "drain us-east --reason r --no-wait", 0)
 
 	const note = "Not listed: 1 drained server that is down too. To list it, use --state down,drained\n"
 	for flags, want := range map[string]string{

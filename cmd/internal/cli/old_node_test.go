@@ -55,7 +55,7 @@ func TestOldNodeGetsRequests(t *testing.T) {
 	t.Parallel()
 	addr := nodeAtLevel(t, feature.Previous-1, "/drafts")
 	wantOutput(t, addr, "cluster status", 0, "ns1")
-	wantOutput(t, addr, "drain us-east --reason r", 0, "Drained region/us-east")
+	wantOutput(t, addr, "drain us-east --reason r --no-wait", 0, "Drained region/us-east")
 }
 
 func TestOldNodeGivesNoMisleadingResult(t *testing.T) {

@@ -18,7 +18,7 @@ func TestUndrainNamesLiftForOtherControls(t *testing.T) {
 	wantOutput(t, addr, "undrain region/us-east", 1, "meridian lift c")
 	wantOutput(t, addr, "undrain 198.51.100.1", 1, "is forced up; to end that, run meridian lift c")
 
-	wantOutput(t, addr, "drain us-east --reason r", 0, "until undrained")
+	wantOutput(t, addr, "drain us-east --reason r --no-wait", 0, "until undrained")
 	wantOutput(t, addr, "undrain us-east", 0, "Undrained region/us-east")
 	if n := node.State().Controls.Len(); n != 2 {
 		t.Errorf("%d controls are left, want the share and the forced state", n)
@@ -27,7 +27,7 @@ func TestUndrainNamesLiftForOtherControls(t *testing.T) {
 
 func TestWarningsAdviseUndrainOnlyForDrains(t *testing.T) {
 	t.Parallel()
-	for line, want := range map[string]string{"drain": "run meridian undrain c", "force down": "run meridian lift c"} {
+	for line, want := range map[string]string{"drain --no-wait": "run meridian undrain c", "force down": "run meridian lift c"} {
 		addr := apiServer(t, loadedNode(t)).URL
 		wantOutput(t, addr, line+" 192.0.2.12 --reason r", 0)
 

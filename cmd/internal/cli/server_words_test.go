@@ -103,10 +103,10 @@ func TestPreviewsNameServers(t *testing.T) {
 func TestUndrainNamesOtherDrains(t *testing.T) {
 	t.Parallel()
 	s := newSmallTeam(t)
-	wantOutput(t, s.addr, "drain endpoint/one-us-east/server-1 --reason disk", 0)
+	wantOutput(t, s.addr, "drain endpoint/one-us-east/server-1 --reason disk --no-wait", 0)
 	s.reads("undrain 192.0.2.71", "nothing was changed", `in pool one-us-east, by bootstrap for "disk"; to end that: meridian undrain c`)
 
-	out := s.reads("drain 192.0.2.71 --reason kernel", "Drained")
+	out := s.reads("drain 192.0.2.71 --reason kernel --no-wait", "Drained")
 	s.reads("get drain "+regexp.MustCompile(`c\d+`).FindString(out), "192.0.2.71  two-us-east")
 	s.reads("undrain 192.0.2.71", "Undrained", "192.0.2.71 stays drained in pool one-us-east")
 }
@@ -115,7 +115,7 @@ func TestDualStackServerIsListedOnce(t *testing.T) {
 	t.Parallel()
 	s := newSmallTeam(t)
 	s.reads("server add us-east=192.0.2.71+2001:db8::71 --service one.example.com --no-probe", "Applied")
-	wantOutput(t, s.addr, "drain endpoint/two-us-east/server-1 --reason disk", 0)
+	wantOutput(t, s.addr, "drain endpoint/two-us-east/server-1 --reason disk --no-wait", 0)
 
 	out := s.reads("server list 192.0.2.71", "192.0.2.71+2001:db8::71  us-east  up", "drained in pool two-us-east")
 	if rows := strings.Count(out, "\n") - 1; rows != 1 {
@@ -173,13 +173,13 @@ func TestServerIsDrainedAsItIsListed(t *testing.T) {
 	s := newSmallTeam(t)
 	s.reads("server replace 192.0.2.73 lb.example.net --no-probe", "Applied")
 
-	s.reads("drain lb.example.org --reason patch", "found no server or service")
-	s.reads("drain LB.example.net. --reason patch", "Drained address/lb.example.net")
+	s.reads("drain lb.example.org --reason patch --no-wait", "found no server or service")
+	s.reads("drain LB.example.net. --reason patch --no-wait", "Drained address/lb.example.net")
 	s.reads("server list lb.example.net", "drained")
 	s.reads("undrain lb.example.net", "Undrained address/lb.example.net")
-	s.reads("drain 192.0.2.71+2001:db8::71 --reason patch", "Drained address/192.0.2.71")
+	s.reads("drain 192.0.2.71+2001:db8::71 --reason patch --no-wait", "Drained address/192.0.2.71")
 
-	out, _ := runLine(t, s.addr, "drain endpoint/one-eu-central/server-1 --reason disk", "")
+	out, _ := runLine(t, s.addr, "drain endpoint/one-eu-central/server-1 --reason disk --no-wait", "")
 	s.reads("undrain lb.example.net", "nothing was changed", "in pool one-eu-central")
 	lifted, _ := runLine(t, s.addr, "undrain "+regexp.MustCompile(`c\d+`).FindString(out), "")
 	if want := "Undrained lb.example.net in pool one-eu-central"; !strings.Contains(lifted, want) {
@@ -210,7 +210,7 @@ func TestDrainOfTheOnlyIPv6StrandsNobody(t *testing.T) {
 	s.reads("server replace 192.0.2.71 192.0.2.71+2001:db8::71 --service one.example.com --no-probe", "Applied")
 	s.node.SetVerdict("one-us-east/server-1@one", policy.Up)
 	s.node.SetVerdict("one-us-east/server-1@one#2001:db8::71", policy.Up)
-	s.reads("drain 192.0.2.71 --reason patch", "Drained")
+	s.reads("drain 192.0.2.71 --reason patch --no-wait", "Drained")
 
 	if out, _ := runLine(t, s.addr, "status", ""); strings.Contains(out, "nowhere to go") {
 		t.Errorf("the clients use IPv4, but the status is\n%s", out)
@@ -270,7 +270,7 @@ func TestUndrainWarnsOfDownServers(t *testing.T) {
 	t.Parallel()
 	s := newSmallTeam(t)
 	undrain := func(parts ...string) string {
-		s.reads("drain pool/one-us-east --reason r")
+		s.reads("drain pool/one-us-east --reason r --no-wait")
 		return s.reads("undrain pool/one-us-east", append(parts, "Undrained pool/one-us-east")...)
 	}
 

@@ -51,7 +51,7 @@ func TestStatusThroughAnIncident(t *testing.T) {
 	wantOutput(t, addr, "get health web-us-east/a", 0, "Latest error, from ns1")
 
 	setUSEast(policy.Up)
-	wantOutput(t, addr, "drain us-east --reason kernel", 0, "Drained region/us-east")
+	wantOutput(t, addr, "drain us-east --reason kernel --no-wait", 0, "Drained region/us-east")
 	wantOutput(t, addr, "status", 2, "us-east is drained; its clients are sent to eu-central", "kernel; set by token bootstrap", "with no end", "meridian undrain region/us-east")
 	wantOutput(t, addr, "undrain us-east --verbose", 0, "Undrained region/us-east", "ON DISK")
 	wantOutput(t, addr, "status", 0)
@@ -63,11 +63,11 @@ func TestTargetsByNameAlone(t *testing.T) {
 	for name, target := range map[string]string{
 		"web-eu": "pool/web-eu", "web-us-east/a": "endpoint/web-us-east/a", "b": "endpoint/web-us-east/b", "aws": "provider/aws",
 	} {
-		wantOutput(t, addr, "drain "+name+" --reason r", 0, "Drained "+target)
+		wantOutput(t, addr, "drain "+name+" --reason r --no-wait", 0, "Drained "+target)
 		wantOutput(t, addr, "lift "+name, 0, "Undrained", "Undo: meridian drain "+target)
 	}
 
-	wantOutput(t, addr, "drain a --reason r", 1, `"a" is ambiguous; write one of endpoint/web-eu/a, endpoint/web-us-east/a`)
+	wantOutput(t, addr, "drain a --reason r --no-wait", 1, `"a" is ambiguous; write one of endpoint/web-eu/a, endpoint/web-us-east/a`)
 	wantOutput(t, addr, "drain mars --reason r", 1, "is not a target")
 }
 
@@ -86,7 +86,7 @@ func TestTargetByNameNeedsNoConfiguration(t *testing.T) {
 		json.NewEncoder(w).Encode(api.Problem{Status: http.StatusTooManyRequests, Kind: "rate-limited"})
 	})
 
-	wantOutput(t, addr, "drain us-east --reason r", 0, "Drained region/us-east")
+	wantOutput(t, addr, "drain us-east --reason r --no-wait", 0, "Drained region/us-east")
 }
 
 func TestStatusWithoutAnAnswer(t *testing.T) {

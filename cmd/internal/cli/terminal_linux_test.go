@@ -143,7 +143,7 @@ func TestWatchRedrawsTerminal(t *testing.T) {
 	shown.await(t, "\x1b[H", 1)
 	shown.await(t, "There are no controls.", 1)
 
-	if out, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "a test"); code != 0 {
+	if out, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "a test", "--no-wait"); code != 0 {
 		t.Fatalf("drain: exit code %d, want 0: %s", code, out)
 	}
 

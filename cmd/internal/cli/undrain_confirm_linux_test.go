@@ -76,7 +76,7 @@ func TestUndrainAsksFirst(t *testing.T) {
 
 // drainAs makes a drain with another token.
 func (n teamNode) drainAs(token, args string) {
-	line := append(strings.Fields("drain "+args+" --reason theirs"), "--addr", n.addr, "--token", token)
+	line := append(strings.Fields("drain "+args+" --reason theirs --no-wait"), "--addr", n.addr, "--token", token)
 	if code := execute(n.t.Context(), line, strings.NewReader(""), io.Discard, io.Discard); code != 0 {
 		n.t.Fatalf("drain %s: exit code %d, want 0", args, code)
 	}

@@ -18,8 +18,8 @@ import (
 func TestUndrainNamesAnotherDrainOfTheTarget(t *testing.T) {
 	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
-	runLine(t, addr, "drain region/us-east --reason first", "")
-	runLine(t, addr, "drain region/us-east --reason second", "")
+	runLine(t, addr, "drain region/us-east --reason first --no-wait", "")
+	runLine(t, addr, "drain region/us-east --reason second --no-wait", "")
 
 	controls := controlsOf(t, addr)
 	out, code := runLine(t, addr, "undrain "+controls[0].Id, "")
@@ -71,8 +71,8 @@ func TestUndrainWarnsOfSomebodyElsesDrain(t *testing.T) {
 		t.Fatalf("token create -o json printed no JSON (%v): %s", err, out)
 	}
 
-	execute(t.Context(), []string{"drain", "region/us-east", "--reason", "fire", "--addr", addr, "--token", made.Token}, strings.NewReader(""), io.Discard, io.Discard)
-	runLine(t, addr, "drain region/us-east --reason mine", "")
+	execute(t.Context(), []string{"drain", "region/us-east", "--reason", "fire", "--no-wait", "--addr", addr, "--token", made.Token}, strings.NewReader(""), io.Discard, io.Discard)
+	runLine(t, addr, "drain region/us-east --reason mine --no-wait", "")
 	out, code := runLine(t, addr, "undrain region/us-east", "")
 	if code != 0 || strings.Count(out, "somebody else's") != 1 || !strings.Contains(out, `by anna, for "fire"`) {
 		t.Errorf("exit code %d: %s", code, out)
@@ -138,7 +138,7 @@ func TestUndrainWaits(t *testing.T) {
 	} {
 		node := editedNode{loadedNode(t), c.state, c.member}
 		addr := serveFunc(t, web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)}).ServeHTTP)
-		runLine(t, addr, "drain region/us-east --reason deploy", "")
+		runLine(t, addr, "drain region/us-east --reason deploy --no-wait", "")
 
 		ctx, cancel := context.WithCancel(t.Context())
 		out := &interrupter{cancel: cancel}
@@ -173,7 +173,7 @@ func TestUndrainNamesTheWayOn(t *testing.T) {
 	addr := apiServer(t, node).URL
 	node.SetVerdict("web-us-east/a@web", policy.Down)
 	node.SetVerdict("web-us-east/b@web", policy.Up)
-	runLine(t, addr, "drain region/us-east --reason deploy", "")
+	runLine(t, addr, "drain region/us-east --reason deploy --no-wait", "")
 
 	ctx, expire := context.WithCancel(t.Context())
 	defer expire()

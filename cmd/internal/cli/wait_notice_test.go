@@ -21,7 +21,7 @@ func TestWaitsAreAnnounced(t *testing.T) {
 	}{
 		{"", "drain pool/web-eu --reason x --wait", `the TTL window of pool/web-eu to close.*\. There is no time limit\.\n`, "drained: cached answers"},
 		{"", "drain pool/web-eu --reason x --until-below 2% --timeout 1ms", `the TTL window .* traffic to fall below 2%` + until, "waiting: DNS caches"},
-		{"drain pool/web-eu --reason x", "undrain pool/web-eu --wait", `pool/web-eu to be up .*\. There is no time limit\.\n`, "is up and eligible"},
+		{"drain pool/web-eu --reason x --no-wait", "undrain pool/web-eu --wait", `pool/web-eu to be up .*\. There is no time limit\.\n`, "is up and eligible"},
 		{"force down pool/web-eu --reason x", "lift pool/web-eu --wait --timeout 1ms", `pool/web-eu to be up .*` + until, ""},
 		{"", "zone status example.com --wait secure --max-wait 1ms", `zone example.com to be secure` + until, "Zone example.com is unsigned"},
 		{"", "zone secondary add example.org --primary 192.0.2.53 --timeout 1ms", `the transfer of example.org` + until, ""},

@@ -86,7 +86,7 @@ func TestWatchSurvivesNodeLoss(t *testing.T) {
 	out.await(t, "There are no controls.", 1)
 
 	stopServer(first)
-	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "first is gone"); code != 0 {
+	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "first is gone", "--no-wait"); code != 0 {
 		t.Fatalf("drain with the first node stopped: exit code %d, want 0: %s", code, text)
 	}
 	out.await(t, "first is gone", 1)
@@ -141,7 +141,7 @@ func TestWatchPrintsOnlyChanges(t *testing.T) {
 
 	out, _, stop := startWatch(t, addr, "get", "controls", "-w", "1h", "-o", "yaml")
 	out.await(t, "items: []", 1)
-	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "woken"); code != 0 {
+	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "woken", "--no-wait"); code != 0 {
 		t.Fatalf("drain during a watch: exit code %d, want 0: %s", code, text)
 	}
 
@@ -162,7 +162,7 @@ func TestWatchStopsOnPermanentError(t *testing.T) {
 	if out, code := runArgs(t, addr, "get", "controls", "--watch=1ms"); code != 1 || !strings.Contains(out, "must be an interval") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
-	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "x", "-o", "yaml"); code != 0 {
+	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "x", "--no-wait", "-o", "yaml"); code != 0 {
 		t.Fatalf("drain -o yaml: exit code %d, want 0: %s", code, text)
 	}
 

@@ -28,7 +28,7 @@ var writeCommands = []struct{ line, input string }{
 	{"zone unset example.com mail.example.com MX", ""},
 	{"apply -f -", strings.Replace(webtest.Document, "ttl: 30", "ttl: 20", 1)},
 	{"apply --prune -y -f -", strings.Replace(webtest.Document, "ttl: 30", "ttl: 25", 1)},
-	{"drain region/us-east --reason rehearsal", ""},
+	{"drain region/us-east --reason rehearsal --no-wait", ""},
 	{"undrain region/us-east", ""},
 	{"drain pool/web-us-east --in 1h --reason planned", ""},
 	{"share region/us-east 20 --reason rehearsal --over 10m", ""},
@@ -85,7 +85,7 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 	t.Cleanup(s.Close)
 
 	for line, input := range map[string]string{
-		"drain region/us-east --reason rehearsal": "", "user add anna --role viewer": "correct horse battery\n", "tsig create ipam": "",
+		"drain region/us-east --reason rehearsal --no-wait": "", "user add anna --role viewer": "correct horse battery\n", "tsig create ipam": "",
 		"zone secondary add example.net --primary 192.0.2.1 --timeout 0": "", "zone transfer enable example.net --allow 192.0.2.53": "",
 		"secret set bound --use probe": "hunter2", "apply -f -": "drillPlans: [{name: away, steps: [{name: rest, wait: 1s}]}]",
 	} {

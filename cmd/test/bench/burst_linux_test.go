@@ -116,7 +116,7 @@ func (b *burstTarget) drainDuringBurst(copies int) string {
 	var responded time.Duration
 	var drain sync.WaitGroup
 	drain.Go(func() {
-		out, err := b.RunCLI(0, "drain", harness.TestRegions[home].Name, "--reason", "to measure")
+		out, err := b.RunCLI(0, "drain", harness.TestRegions[home].Name, "--reason", "to measure", "--no-wait")
 		responded = time.Since(began)
 		if id := drainedID.FindStringSubmatch(out); err == nil && id != nil {
 			control.ID = id[1]

@@ -160,7 +160,7 @@ func TestE2ELabOutages(t *testing.T) {
 		l.sites[0].SetUnhealthy(unhealthy)
 		awaitEast(!unhealthy)
 	}
-	l.sh("meridian drain region/us-east --reason lab --for 1h")
+	l.sh("meridian drain region/us-east --reason lab --no-wait --for 1h")
 	awaitEast(false)
 	l.sh("meridian undrain region/us-east")
 	awaitEast(true)

@@ -151,7 +151,7 @@ func TestE2EAccess(t *testing.T) {
 		t.Errorf("with a leader: %s %v", text, err)
 	}
 	spare := "region/" + c.Regions[1].Name
-	if text, err := c.RunCLI(0, "drain", spare, "--reason", "patching"); err != nil {
+	if text, err := c.RunCLI(0, "drain", spare, "--reason", "patching", "--no-wait"); err != nil {
 		t.Fatalf("cannot drain the spare: %s %v", text, err)
 	}
 	c.Nodes[1].Kill()

@@ -71,7 +71,7 @@ func TestCertificateClients(t *testing.T) {
 	}
 	c := harness.NewCluster(t)
 	c.StartAndConfigure(harness.SteadyMonitor, 1)
-	if out, err := c.RunCLI(0, "drain", "region/us-east", "--reason", "maintenance", "--for", "1h"); err != nil {
+	if out, err := c.RunCLI(0, "drain", "region/us-east", "--reason", "maintenance", "--no-wait", "--for", "1h"); err != nil {
 		t.Fatalf("meridian drain: %v\n%s", err, out)
 	}
 	leader := c.Leader()

@@ -51,7 +51,7 @@ func TestE2EHandover(t *testing.T) {
 	h.watch.awaitAnswers(ordersRO, p.Members[1].Host, p.Members[2].Host)
 	h.watch.reset()
 
-	if out, err := c.RunCLI(0, "drain", "region/"+regionOf(c, first), "--reason", "test"); err == nil || !strings.Contains(out, "promote another server first") {
+	if out, err := c.RunCLI(0, "drain", "region/"+regionOf(c, first), "--reason", "test", "--no-wait"); err == nil || !strings.Contains(out, "promote another server first") {
 		t.Errorf("a primary that must not be drained was: %s", out)
 	}
 	if out, err := c.RunCLI(0, "drain", "region/"+regionOf(c, first), "--reason", "test", "--dry-run"); err == nil {
@@ -158,7 +158,7 @@ func (h *handoverTest) awaitAllowed(args ...string) {
 func (h *handoverTest) drainAndSwitchManually(old *peertest.Member) {
 	h.t.Helper()
 	region := "region/" + regionOf(h.Cluster, old)
-	if out, err := h.RunCLI(0, "drain", region, "--reason", "test"); err != nil {
+	if out, err := h.RunCLI(0, "drain", region, "--reason", "test", "--no-wait"); err != nil {
 		h.t.Fatalf("meridian drain %s: %v\n%s", region, err, out)
 	}
 

@@ -88,7 +88,7 @@ func TestE2EDrainBehindUnbound(t *testing.T) {
 		}()
 		harness.Eventually(t, 30*time.Second, "clients come to the region", func() error { return checkVisited(r, time.Now().Add(-time.Second)) })
 
-		if out, err := c.RunCLI(1, "drain", "region/"+r.Name, "--reason", "test with unbound"); err != nil {
+		if out, err := c.RunCLI(1, "drain", "region/"+r.Name, "--reason", "test with unbound", "--no-wait"); err != nil {
 			t.Fatalf("drain: %v\n%s", err, out)
 		}
 

@@ -153,7 +153,7 @@ func TestE2EColdStartAlone(t *testing.T) {
 	zone := strings.Replace(string(harness.DemoZone), "192.0.2.25", "192.0.2.26", 1)
 	c.Must(c.CallAPI(1, http.MethodPut, "/zones/"+c.Zone, "text/dns", []byte(zone), nil))
 
-	out, err := c.RunCLI(2, "drain", "region/us-east", "--reason", "test of a cold start")
+	out, err := c.RunCLI(2, "drain", "region/us-east", "--reason", "test of a cold start", "--no-wait")
 	if err != nil {
 		t.Fatalf("drain: %v\n%s", err, out)
 	}

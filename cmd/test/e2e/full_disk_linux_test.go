@@ -103,7 +103,7 @@ func testFullDisk(t *testing.T, edge bool) {
 	}
 	awaitAnswer(full, failed, false)
 
-	if out, err := c.RunCLI(0, "drain", "region/"+drained.Name, "--reason", "test", "--yes"); err != nil {
+	if out, err := c.RunCLI(0, "drain", "region/"+drained.Name, "--reason", "test", "--no-wait", "--yes"); err != nil {
 		t.Fatalf("meridian drain: %v\n%s", err, out)
 	}
 	harness.Eventually(t, time.Minute, "the node withholds its answers", func() error {

@@ -154,10 +154,10 @@ func TestInsideAddressesStayInside(t *testing.T) {
 	}
 
 	// Neither side counts as somewhere for the other's clients to go.
-	cli("", "drain", "region/east", "--reason", "test")
-	cli("app.example.com would have no undrained", "drain", "region/west", "--reason", "test")
-	cli("", "drain", "region/lab", "--reason", "test")
-	cli("app.example.com (inside) would have no undrained", "drain", "region/office", "--reason", "test")
+	cli("", "drain", "region/east", "--reason", "test", "--no-wait")
+	cli("app.example.com would have no undrained", "drain", "region/west", "--reason", "test", "--no-wait")
+	cli("", "drain", "region/lab", "--reason", "test", "--no-wait")
+	cli("app.example.com (inside) would have no undrained", "drain", "region/office", "--reason", "test", "--no-wait")
 
 	cli("", "force", "down", "service/app.example.com", "--reason", "test")
 	check("with the public pools drained and down", "10.77.0.1")

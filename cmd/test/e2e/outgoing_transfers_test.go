@@ -172,7 +172,7 @@ func TestE2ESecondProvider(t *testing.T) {
 
 	harness.LogPercentiles(t, "backend stopped to NSD's first answer without it (interval 1s, fall 3)", total)
 	harness.LogPercentiles(t, "of that, after Meridian's own answer changed", added)
-	if out, err := c.RunCLI(0, "drain", "region/eu-central", "--reason", "test"); err != nil {
+	if out, err := c.RunCLI(0, "drain", "region/eu-central", "--reason", "test", "--no-wait"); err != nil {
 		t.Fatalf("meridian drain: %v\n%s", err, out)
 	}
 
@@ -214,7 +214,7 @@ services: [{name: app.example.com, ttl: 2s, steer: {pool: web}}]`), nil))
 	const waiting = "waiting for secondaries to drop a (127.0.0.2)"
 	ns.Stop()
 	assertPrints("false is ignored", "zone", "transfer", "enable", c.Zone, "--follow-health=false")
-	if out, err := c.RunCLI(0, "drain", "endpoint/web/a", "--reason", "test"); err != nil || strings.Contains(out, "do not follow") {
+	if out, err := c.RunCLI(0, "drain", "endpoint/web/a", "--reason", "test", "--no-wait"); err != nil || strings.Contains(out, "do not follow") {
 		t.Fatalf("meridian drain: %v\n%s", err, out)
 	}
 	assertPrints(waiting, "get", "control", drain().Id)

@@ -145,7 +145,7 @@ func TestE2EPanicInCompiler(t *testing.T) {
 	})
 
 	awaitCommand(c, "undo", awaitProblem(c, alarm)[1], "--yes")
-	awaitCommand(c, "drain", "region/"+c.Regions[1].Name, "--reason", "test")
+	awaitCommand(c, "drain", "region/"+c.Regions[1].Name, "--reason", "test", "--no-wait")
 	awaitRegionLeft(c, c.Regions[1])
 }
 
@@ -169,6 +169,6 @@ func TestE2EPanicInApply(t *testing.T) {
 	c.Start(0)
 	harness.Eventually(t, time.Minute, "the others have rejoined", func() error { return c.CheckVoters(3) })
 
-	awaitCommand(c, "drain", "region/"+c.Regions[1].Name, "--reason", "test")
+	awaitCommand(c, "drain", "region/"+c.Regions[1].Name, "--reason", "test", "--no-wait")
 	awaitRegionLeft(c, c.Regions[1])
 }

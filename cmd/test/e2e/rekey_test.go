@@ -141,7 +141,7 @@ func (l *rekeyLab) rekey(during func(step string)) (result rekeyOutput) {
 func (l *rekeyLab) moveClients() {
 	l.Regions[1].Fail(l.T)
 	l.background.Go(func() {
-		for l.command("drain", "region/"+l.Regions[0].Name, "--reason", "test").Run() != nil && l.T.Context().Err() == nil {
+		for l.command("drain", "region/"+l.Regions[0].Name, "--reason", "test", "--no-wait").Run() != nil && l.T.Context().Err() == nil {
 			l.T.Log("repeating the drain")
 		}
 	})

@@ -197,7 +197,7 @@ func (c logCase) run(l *sidecarLab, token string) {
 	}
 
 	drain := func(target string) string {
-		return regexp.MustCompile(`\((c\d+)\)`).FindStringSubmatch(l.cli("drain", target, "--reason", "test"))[1]
+		return regexp.MustCompile(`\((c\d+)\)`).FindStringSubmatch(l.cli("drain", target, "--reason", "test", "--no-wait"))[1]
 	}
 	own, unproved := drain("endpoint/"+name+"/a"), drain(twin)
 

@@ -63,7 +63,7 @@ func TestSidecarChecksByEffect(t *testing.T) {
 			m.expectSetup("close      ok: ", "WebSocket", "{ status ge 200 }")
 			m.lab.await(m.host+": warning: close: .*status ge 200", "server", "list")
 
-			m.lab.cli("drain", m.host, "--reason", "test")
+			m.lab.cli("drain", m.host, "--reason", "test", "--no-wait")
 			m.awaitKeepAlive(false)
 		},
 		"HAProxy keeps its servers' states": func(t *testing.T) {
@@ -122,7 +122,7 @@ func (m *machine) askSocket(text string) string {
 
 // drainAndReturn has the web server close its connections, and then keep them open again.
 func (m *machine) drainAndReturn() {
-	m.lab.cli("drain", m.host, "--reason", "test")
+	m.lab.cli("drain", m.host, "--reason", "test", "--no-wait")
 	m.awaitKeepAlive(false)
 	m.lab.cli("undrain", m.host)
 	m.awaitKeepAlive(true)

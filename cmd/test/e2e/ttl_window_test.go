@@ -69,7 +69,7 @@ func TestE2EWindow(t *testing.T) {
 	gone := (c.Leader() + 1) % 3
 	asked := (gone + 1) % 3
 	c.Nodes[gone].Kill()
-	out, err = c.RunCLI(asked, "drain", "region/"+r.Name, "--reason", "rehearsal", "-o", "json")
+	out, err = c.RunCLI(asked, "drain", "region/"+r.Name, "--reason", "rehearsal", "--no-wait", "-o", "json")
 	c.Must(err)
 	if !strings.Contains(out, `"incomplete"`) {
 		t.Errorf("the drain without a node is %s", out)

@@ -196,7 +196,7 @@ func TestFaultMachineIsOff(t *testing.T) {
 
 	harness.LogPercentiles(t, "a write while a machine is off", took)
 	began := time.Now()
-	out, err := f.RunCLI(0, "drain", "endpoint/none/a", "--reason", "x")
+	out, err := f.RunCLI(0, "drain", "endpoint/none/a", "--reason", "x", "--no-wait")
 	t.Logf("a drain that is refused takes %v: %v %s", time.Since(began), err, out)
 }
 

@@ -230,7 +230,7 @@ func (o *oceanCluster) moveLead(i int) {
 func (o *oceanCluster) drain(i, region int) time.Duration {
 	o.T.Helper()
 	began := time.Now()
-	if out, err := o.RunCLI(i, "drain", fmt.Sprint("region/r", region), "--reason", "test"); err != nil {
+	if out, err := o.RunCLI(i, "drain", fmt.Sprint("region/r", region), "--reason", "test", "--no-wait"); err != nil {
 		o.T.Errorf("meridian drain region/r%d: %v\n%s", region, err, out)
 	}
 	return time.Since(began)
@@ -277,7 +277,7 @@ func TestFaultDrainIsRelayed(t *testing.T) {
 		return err
 	})
 
-	out, err := o.RunCLI(2, "drain", "region/r0", "--reason", "test")
+	out, err := o.RunCLI(2, "drain", "region/r0", "--reason", "test", "--no-wait")
 	if err != nil || !strings.Contains(out, "ns3") {
 		t.Errorf("want a drain that names the node which lacks it, got %v: %s", err, out)
 	}

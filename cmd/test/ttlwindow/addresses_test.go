@@ -208,7 +208,7 @@ func TestNobodyReturnsAnAddressThatIsSafe(t *testing.T) {
 
 	loads := []string{"load", "set"}
 	for _, w := range ways {
-		s.run("drain", "pool/"+w.name, "--reason", "new disk")
+		s.run("drain", "pool/"+w.name, "--reason", "new disk", "--no-wait")
 		loads = append(loads, "endpoint/"+w.name+"/a=0")
 	}
 
@@ -275,7 +275,7 @@ services:
 	s.awaitAnswer(s.resolvers[0], "api", "192.0.2.1")
 
 	s.run("zone", "set", "example.com", "host", "60", "A", "192.0.2.3")
-	if out, err := s.RunCLI(0, "drain", "192.0.2.3", "--reason", "new disk"); err == nil || !strings.Contains(out, "name the hostname instead: address/host.example.com") {
+	if out, err := s.RunCLI(0, "drain", "192.0.2.3", "--reason", "new disk", "--no-wait"); err == nil || !strings.Contains(out, "name the hostname instead: address/host.example.com") {
 		t.Errorf("the drain of an address that only the hostname has ended with %v, and want it to name the hostname:\n%s", err, out)
 	}
 }
