@@ -15,4 +15,7 @@ type TrialResult struct {
 
 	WrongRole   bool // a database server answered, but has another role than the monitor asks for
 	NoSpareVote bool // it passed, but not on every node, and needs each of those on which it did
+	TimedOut    bool // a node's probe ran out of time
+	Partial     bool // it failed, but the vantages that took no part could outvote that
+	Forbidden   bool // every vantage refuses to send the probe, because of its probing.allow
 }

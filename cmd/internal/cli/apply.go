@@ -23,6 +23,7 @@ type applyOptions struct {
 	file         string
 	prune, force bool
 	probe        bool
+	noProbe      bool
 	records      recordFlags
 	revision     uint64
 	hasRevision  bool // --if-revision was passed
@@ -35,6 +36,8 @@ func (o *applyOptions) addFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&o.prune, "prune", false, "delete objects that are not in the document")
 	c.Flags().BoolVar(&o.force, "force", false, cmdutil.ForceUsage)
 	c.Flags().BoolVar(&o.probe, "probe", false, "try new and changed health checks first, and fail if one that would get clients does")
+	c.Flags().BoolVar(&o.noProbe, "no-probe", false, "do not try new and changed health checks first")
+	c.MarkFlagsMutuallyExclusive("probe", "no-probe")
 	o.records.add(c)
 	c.Flags().Uint64Var(&o.revision, "if-revision", 0, "fail unless the configuration is at this revision")
 	_ = c.MarkFlagFilename("file", "yaml", "yml", "json") // fails only for an unknown flag

@@ -67,7 +67,7 @@ func TestTrialWithoutSpareVote(t *testing.T) {
 			replies = append(replies, rpc.Reply[trialReply]{Value: samples[vote]})
 		}
 
-		if got := judgeTrial(&policy.Check{ID: "c"}, replies).NoSpareVote; got != want {
+		if got := judgeTrial(&policy.Check{ID: "c"}, replies, 0).NoSpareVote; got != want {
 			t.Errorf("%s: NoSpareVote is %v, want %v", votes, got, want)
 		}
 	}

@@ -60,7 +60,13 @@ func (svc *Inspector) Try(ctx context.Context, next *policy.State, checks []poli
 	results := make([]policy.TrialResult, len(checks))
 	for i := range checks {
 		assigned := slices.DeleteFunc(slices.Clone(replies), func(r rpc.Reply[trialReply]) bool { return !list.AssignedTo(i, r.Member.ID) })
-		results[i] = judgeTrial(&checks[i], assigned)
+		agents := 0
+		for id, m := range next.Members.All {
+			if m.Agent && list.AssignedTo(i, id) {
+				agents++
+			}
+		}
+		results[i] = judgeTrial(&checks[i], assigned, agents)
 	}
 	return results
 }
@@ -74,13 +80,15 @@ func trialTimeout(checks []policy.Check) time.Duration {
 	return 2*longest + trialWait
 }
 
-// judgeTrial combines the samples of a check's nodes by the number that its monitor's quorum needs.
-func judgeTrial(c *policy.Check, replies []rpc.Reply[trialReply]) policy.TrialResult {
+// judgeTrial combines the samples of a check's nodes by the number that its monitor's quorum needs. The check's agents
+// take no part in a trial.
+func judgeTrial(c *policy.Check, replies []rpc.Reply[trialReply], agents int) policy.TrialResult {
 	if len(replies) == 0 {
 		return policy.TrialResult{Result: policy.TrialSkipped, Detail: "only agents probe it, and trials run on nodes"}
 	}
 
-	sent, failed, wrongRole := 0, 0, false
+	sent, failed, forbidden := 0, 0, 0
+	wrongRole, timedOut := false, false
 	nodesByError := map[string][]string{}
 	ballots := make([]policy.Ballot, len(replies))
 	for i, r := range replies {
@@ -97,6 +105,9 @@ func judgeTrial(c *policy.Check, replies []rpc.Reply[trialReply]) policy.TrialRe
 			failed++
 			ballots[i].Status = policy.Down
 			wrongRole = wrongRole || sample.Cause == monitor.CauseRole
+			timedOut = timedOut || sample.Cause == monitor.CauseTimeout
+		case strings.Contains(sample.Error, "probing.allow"):
+			forbidden++
 		}
 		nodesByError[sample.Error] = append(nodesByError[sample.Error], r.Member.Node)
 	}
@@ -108,11 +119,12 @@ func judgeTrial(c *policy.Check, replies []rpc.Reply[trialReply]) policy.TrialRe
 	}
 	slices.Sort(details)
 
-	result := policy.TrialResult{Result: policy.TrialPassed, Detail: strings.Join(details, "; "), WrongRole: wrongRole}
+	result := policy.TrialResult{Result: policy.TrialPassed, Detail: strings.Join(details, "; "), WrongRole: wrongRole, TimedOut: timedOut}
+	voters := len(replies) + agents - forbidden
 	if sent == 0 {
-		result.Result = policy.TrialUnknown
+		result.Result, result.Forbidden = policy.TrialUnknown, voters == 0
 	} else if failed >= min(sent, c.Monitor.Quorum.Need(sent)) {
-		result.Result = policy.TrialFailed
+		result.Result, result.Partial = policy.TrialFailed, failed < min(voters, c.Monitor.Quorum.Need(voters))
 	} else if len(details) > 0 {
 		result.NoSpareVote = !health.HasSpareVote(ballots, c.Monitor.Quorum)
 	}
