@@ -20,7 +20,7 @@ const (
 	// requests does not look like their end.
 	minRequests = 20
 	minPeriod   = 5  // seconds
-	idlePeriod  = 30 // seconds, if the usual rate is zero or unknown
+	idlePeriod  = 30 // seconds at most, if the usual rate is zero or unknown
 
 	maxPoints = 120  // in a curve
 	maxBins   = 3600 // for finding milestones

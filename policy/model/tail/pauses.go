@@ -43,19 +43,26 @@ func (g group) pauses(from, to int64) (list []pause) {
 // binWidth returns the shortest period, in seconds, over which a rate of requests proves anything. A log that arrives in
 // bursts needs twice its longest pause.
 func (g group) binWidth(start int64, before *float64) int64 {
-	return widthFor(before, g.pauses(start-baselinePeriod, start))
+	if before == nil || *before == 0 {
+		return g.idleWidth(start)
+	}
+	return widthFor(*before, g.pauses(start-baselinePeriod, start))
 }
 
 // curveWidth is like binWidth, but for drawing the curve, on which no verdict rests. It ignores an interruption of steady
 // traffic, such as an earlier outage, which says nothing about how the log arrives.
 func (g group) curveWidth(start int64, before *float64) int64 {
+	if before == nil || *before == 0 {
+		return g.idleWidth(start)
+	}
+
 	recent := g.pauses(start-baselinePeriod, start)
 	if len(recent) == 0 {
-		return widthFor(before, nil)
+		return widthFor(*before, nil)
 	}
 
 	all := g.pauses(start-Lookback, start)
-	return widthFor(before, slices.DeleteFunc(recent, func(p pause) bool {
+	return widthFor(*before, slices.DeleteFunc(recent, func(p pause) bool {
 		similar, steady := 0, false
 		for _, other := range all {
 			if 2*(other.to-other.from) >= p.to-p.from {
@@ -67,15 +74,29 @@ func (g group) curveWidth(start int64, before *float64) int64 {
 	}))
 }
 
-// widthFor returns a period that has minRequests at the rate before, and twice the longest of some pauses.
-func widthFor(before *float64, pauses []pause) int64 {
-	if before == nil || *before == 0 {
-		return idlePeriod
-	}
+// idleWidth is the width for a group that had no requests before start. Those that it has had since then show how far
+// apart they come.
+func (g group) idleWidth(start int64) int64 {
+	end := g.end()
+	for last := end; last > max(start, end-idlePeriod); last-- {
+		if rate, _ := g.mean(last-1, last); rate == 0 {
+			continue
+		}
 
+		from := max(start, last-baselinePeriod)
+		if rate, ok := g.mean(from, last); ok {
+			return min(widthFor(rate, g.pauses(from, last)), idlePeriod)
+		}
+		break
+	}
+	return idlePeriod
+}
+
+// widthFor returns a period that has minRequests at a rate, and twice the longest of some pauses.
+func widthFor(rate float64, pauses []pause) int64 {
 	var longest int64
 	for _, p := range pauses {
 		longest = max(longest, p.to-p.from)
 	}
-	return int64(min(max(math.Ceil(minRequests / *before), float64(2*longest)), MaxSilence))
+	return int64(min(max(math.Ceil(minRequests/rate), float64(2*longest)), MaxSilence))
 }

@@ -43,3 +43,28 @@ func TestRecurringPausesWidenTheCurve(t *testing.T) {
 		}
 	}
 }
+
+func TestTrafficThatBeganWithTheDrain(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		busy func(t int64) bool
+		rate float64
+		want string
+	}{
+		{"it ended 10 s ago", func(t int64) bool { return t < 10 }, 50, Gone},
+		{"it ended 2 s ago", func(t int64) bool { return t < 18 }, 50, Flowing},
+		{"it is too thin for 10 s to prove anything", func(t int64) bool { return t < 10 }, 1, Flowing},
+		{"it comes in bursts", func(t int64) bool { return t == 0 || t == 12 }, 500, Flowing},
+	} {
+		curve := measureLog(func(t int64) float64 {
+			if t >= 0 && c.busy(t) {
+				return c.rate
+			}
+			return 0
+		})
+
+		if got := curve.State(); got != c.want || strings.Contains(curve.String(), "still arrives") != (c.want == Flowing) {
+			t.Errorf("%s: got %s (%s), want %s", c.name, got, curve, c.want)
+		}
+	}
+}
