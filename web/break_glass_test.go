@@ -54,7 +54,7 @@ func breakGlassCall(s *server, peer, method, path, body string, headers ...strin
 	return serve(s, r)
 }
 
-// TestBreakGlassOnEveryRoute checks that the break-glass token can read everything, and change only its node's drains.
+// TestBreakGlassOnEveryRoute checks that the break-glass token reads what a viewer can, and changes only its node's drains.
 func TestBreakGlassOnEveryRoute(t *testing.T) {
 	for _, route := range newTestServer().newRouter().Routes() {
 		call := route.Method + " " + strings.TrimPrefix(route.Path, basePath)
@@ -75,7 +75,7 @@ func TestBreakGlassOnEveryRoute(t *testing.T) {
 		r.Header.Set("Authorization", "Bearer glass")
 		w := serve(s, r.WithContext(ctx))
 		cancel()
-		reads := route.Method == http.MethodGet || call == "POST /explain" || call == "POST /capacity" || call == "POST /changes/plan" || call == "DELETE /session" || call == "PUT /session/password" // it has no session
+		reads := (route.Method == http.MethodGet && policy.RolePermits(policy.RoleViewer, operations[call].role)) || call == "POST /explain" || call == "POST /capacity" || call == "POST /changes/plan" || call == "DELETE /session" || call == "PUT /session/password" // it has no session
 		reads = reads || strings.HasPrefix(call, "POST /suggestions/")
 
 		allowed := reads || call == "POST /controls"
@@ -100,7 +100,7 @@ func TestBreakGlassIsLocalOnly(t *testing.T) {
 	} {
 		s := newTestServer()
 		s.cfg.Local = &fakeLocal{}
-		if w := breakGlassCall(s, c.peer, "GET", "/tokens", "", c.header...); w.Code != c.want {
+		if w := breakGlassCall(s, c.peer, "GET", "/controls", "", c.header...); w.Code != c.want {
 			t.Errorf("the break-glass token from %s with headers %q: status %d, want %d: %s",
 				c.peer, c.header, w.Code, c.want, w.Body)
 		}

@@ -21,7 +21,7 @@ type caller struct {
 	role       string
 	session    string        // session ID, or empty for an API token
 	cli        bool          // the session is from meridian login
-	breakGlass bool          // uses the break-glass token: may read everything, and drain on this node only
+	breakGlass bool          // uses the break-glass token: may read as a viewer, and drain on this node only
 	scopes     policy.Scopes // objects that may be changed; empty for no limit
 }
 
@@ -40,7 +40,7 @@ func (who caller) roleAdvice(role string) string {
 		return "ask an admin to grant it to your group or email address with meridian oidc set"
 	}
 	if who.breakGlass {
-		return "log in or use an API token; break-glass can only read, and drain on this node"
+		return "use sudo meridian without a token, log in, or use an API token; break-glass only reads what a viewer can, and drains on this node"
 	}
 	return "ask an admin to run: meridian token create NAME --role " + role
 }

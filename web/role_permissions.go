@@ -1,7 +1,6 @@
 package web
 
 import (
-	"net/http"
 	"strconv"
 	"strings"
 
@@ -28,7 +27,7 @@ func checkPermission(c *gin.Context, who caller) *apierr.Error {
 	switch {
 	case required == "":
 		return apierr.Errorf(forbidden, "no role may call %s; this is a bug", call)
-	case who.breakGlass && (c.Request.Method == http.MethodGet || op.breakGlass):
+	case who.breakGlass && op.breakGlass:
 		return nil
 	case who.breakGlass && strings.HasPrefix(call, "POST /auth/cli/"):
 		return errNotAPerson()
