@@ -3,6 +3,7 @@ package raftstore
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -186,22 +187,32 @@ func (s *Store) catchUpClock(lt *leaderTerm) {
 	}
 }
 
-// resumeClock loads the previous process's checkpoint. Without one, the newest state gives only a lower bound on the
-// State clock.
-func (s *Store) resumeClock() {
+// ClockNow returns the State clock at which a stopped node would start a term alone. dir is Raft's directory, and last is
+// the clock of the node's newest state.
+func ClockNow(dir string, last int64, log *slog.Logger) int64 {
+	now := newClockReader()()
+	keeper := NewTimekeeper(now)
+	keeper.Observe(last, now)
+	resumeClock(keeper, dir, now, log)
+	return keeper.StartTerm(now)
+}
+
+// resumeClock gives keeper the previous process's checkpoint from Raft's directory. Without one, the newest state gives
+// only a lower bound on the State clock.
+func resumeClock(keeper *Timekeeper, dir string, now ClockReading, log *slog.Logger) {
 	load := func(name string) (ClockCheckpoint, bool) {
-		mark, err := readCheckpoint(s.cfg.Dir, name)
+		mark, err := readCheckpoint(dir, name)
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			s.log.Warn("cannot read the saved cluster clock; using other members or the wall clock", "file", name, "error", err)
+			log.Warn("cannot read the saved cluster clock; using other members or the wall clock", "file", name, "error", err)
 		}
 		return mark, err == nil
 	}
 
 	if mark, ok := load(clockFile); ok {
-		s.holder.timekeeper.Resume(mark, s.holder.clocks())
+		keeper.Resume(mark, now)
 	}
 	if mark, ok := load(wallFile); ok {
-		s.holder.timekeeper.resumeWall(time.Duration(mark.Clock))
+		keeper.resumeWall(time.Duration(mark.Clock))
 	}
 }
 

@@ -42,7 +42,7 @@ func (s *Store) Clock() int64 {
 func (s *Store) watchLeadership(ctx context.Context, inst *instance) {
 	defer s.stepDown()
 
-	s.resumeClock()
+	resumeClock(s.holder.timekeeper, s.cfg.Dir, s.holder.clocks(), s.log)
 	peer.Handle(s.cfg.Calls, callClock, s.handleClock)
 	defer s.cfg.Calls.Register(callClock.Spec, nil)
 

@@ -11,12 +11,15 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/datadir"
 	"github.com/meridian-gtm/meridian/cmd/test/tier"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // recoverCluster recovers a cluster from a stopped node.
@@ -53,6 +56,19 @@ func expectRecoveryRefused(t *testing.T, cfg Config, why string) {
 	}
 }
 
+// recoveryTime returns the time at which the audit log has a recovery.
+func recoveryTime(t *testing.T, s *policy.State) time.Time {
+	t.Helper()
+	for _, record := range s.Audit.All {
+		if entry, err := record.Decode(); err == nil && entry.Kind == change.KindOf(change.RecoverCluster{}) {
+			return time.Unix(0, entry.Clock)
+		}
+	}
+
+	t.Fatal("the audit log has no recovery")
+	return time.Time{}
+}
+
 // One of three nodes survives. It continues as a cluster of its own with all its data, and another node joins it.
 func TestRecoverOneOfThree(t *testing.T) {
 	first := nodetest.NodeConfig(t, "ns1")
@@ -66,6 +82,7 @@ func TestRecoverOneOfThree(t *testing.T) {
 	was := n1.State()
 	expectRecoveryRefused(t, first, "stop the node first")
 	stop1()
+	stopped := time.Now()
 	expectRecoveryRefused(t, first, "recovery is not needed: 3 of 3")
 	stop3()
 	expectRecoveryRefused(t, first, "recovery is not needed: 2 of 3")
@@ -78,6 +95,9 @@ func TestRecoverOneOfThree(t *testing.T) {
 	now := n1.State()
 	if now.Epoch != was.Epoch+1 || now.Index <= was.Index || now.Secrets.Sum() != was.Secrets.Sum() || now.Members.Len() != 1 {
 		t.Errorf("it has epoch %d, index %d and %d members after epoch %d, index %d", now.Epoch, now.Index, now.Members.Len(), was.Epoch, was.Index)
+	}
+	if at := recoveryTime(t, now); at.Before(stopped) {
+		t.Errorf("the recovery is dated %v, before the node stopped at %v", at, stopped)
 	}
 	commitChanges(t, n1, 1)
 	fresh := nodetest.NodeConfig(t, "ns2", first.Cluster.Listen)

@@ -264,7 +264,8 @@ func (r *Recovery) Run() error {
 
 	next, out, err := change.Apply(s, change.RecoveredIndex(s, time.Now().UnixNano()), change.Change{
 		Actor: "node/" + r.cfg.Node, Reason: reason,
-		Body: change.RecoverCluster{Member: member, Public: r.identity.PublicKey(), Former: r.former},
+		Clock: raftstore.ClockNow(r.dir.Path(datadir.RaftDir), s.Clock, r.log),
+		Body:  change.RecoverCluster{Member: member, Public: r.identity.PublicKey(), Former: r.former},
 	})
 	if err == nil && out.Refused != nil {
 		err = out.Refused
