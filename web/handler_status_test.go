@@ -402,6 +402,7 @@ func TestStatusIsNeverFineWithoutKnowing(t *testing.T) {
 		"ns1 has no leader, although other nodes follow ns2": {cluster: func(c *policy.ClusterStatus) {
 			c.Leader, c.OthersLeader = "", "ns2"
 		}},
+		"ns1 has not caught up":    {cluster: func(c *policy.ClusterStatus) { c.Withholding = true }},
 		"ns1 receives no changes":  {cluster: func(c *policy.ClusterStatus) { c.Leader, c.Withholding = "", true }},
 		"ns1 has no leader":        {cluster: func(c *policy.ClusterStatus) { c.Leader = "" }},
 		"Too few nodes and agents": {cluster: func(c *policy.ClusterStatus) { c.Spare = &policy.FailureTolerance{Vantages: -1} }},

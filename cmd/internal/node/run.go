@@ -129,7 +129,7 @@ func (n *Node) Run(ctx context.Context) error {
 		n.members.OpenGate(workCtx, &n.gate, n.island.Consult)
 		return nil
 	})
-	work.Go(func() error { return n.members.RunCatchUp(workCtx) })
+	work.Go(func() error { return n.members.RunCatchUp(workCtx, n.stranded.NoteStoredState) })
 	work.Go(func() error {
 		return n.members.NewWakeGuard(n.publisher.ServedIndex, n.stranded.SetWaking).Run(workCtx)
 	})

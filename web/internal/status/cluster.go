@@ -209,6 +209,9 @@ func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 	case c.Withholding && c.Problem != "":
 		add(rankBlind, toneUnknown, c.Node+" cannot take changes, so what it knows is out of date",
 			"it withholds its DNS answers while other nodes give newer ones; "+c.Problem, "Ask another node, and check this one's log and its disk")
+	case c.Withholding && c.Leader != "":
+		add(rankBlind, toneUnknown, c.Node+" has not caught up with the leader, so what it knows is out of date",
+			"it withholds its DNS answers while other nodes give newer ones", "Ask another node. If this lasts, check this one's link to the leader")
 	case c.Withholding:
 		add(rankBlind, toneUnknown, c.Node+" receives no changes from the leader, so what it knows is out of date",
 			"it withholds its DNS answers while other nodes give newer ones", "Ask another node, and check that the leader can connect to this one's cluster port")

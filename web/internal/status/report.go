@@ -136,7 +136,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 	from.Certificates = append(from.Certificates, cluster.Expiring...)
 	report.Node = cluster.Node
 	report.Cluster = clusterSummary(cluster)
-	report.Current = from.Snapshot != nil && judgesHealth(cluster)
+	report.Current = from.Snapshot != nil && judgesHealth(cluster) && !cluster.Withholding
 	if !report.Current {
 		report.Services.Unknown += report.Services.Up
 		report.Services.Up = 0

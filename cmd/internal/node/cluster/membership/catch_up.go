@@ -22,7 +22,8 @@ import (
 // If that takes over a second, it serves the state on its disk. It waits longer while another node is ahead of it, so that
 // resolvers ask that node instead. When all nodes restart together, the one that is furthest ahead therefore answers even
 // before they have a leader. A starting node also waits for a witness that is ahead: a witness answers no queries, but may
-// be the only node left that knows of a drain.
+// be the only node left that knows of a drain. Even after that wait, package stranded withholds the answers while a
+// nameserver that is up to date can answer instead.
 //
 // A node that was cut off catches up in the same way once it has a leader again, and keeps serving meanwhile.
 const (
@@ -275,8 +276,8 @@ func (m *Manager) logStart(ctx context.Context, position func() policy.Position)
 }
 
 // RunCatchUp brings the node up to date at startup, and again whenever it has been cut off or has rejoined, until ctx
-// is done.
-func (m *Manager) RunCatchUp(ctx context.Context) error {
+// is done. If the node cannot catch up at startup, RunCatchUp calls beforeStored, and then publishes the stored state.
+func (m *Manager) RunCatchUp(ctx context.Context, beforeStored func()) error {
 	a := CatchUp{
 		HasStoredState: m.Journal.Complete, PeerAddrs: m.peerAddrs, FetchProgress: m.fetchProgress, StartServing: m.Publisher.Release,
 		HasLeader: func() bool { return m.Leaders.Leaderless() == 0 },
@@ -300,6 +301,10 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 	}
 
 	first := a
+	first.StartServing = func() {
+		beforeStored()
+		a.StartServing()
+	}
 	if m.Config.Edge && !m.Reloaded {
 		first.AwaitStored = edgeStart{voters: m.OtherVoters, look: m.lookAt, askAround: m.AskAround}.await
 		first.NeedsLeader = true

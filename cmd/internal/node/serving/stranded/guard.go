@@ -30,7 +30,8 @@ const (
 )
 
 // Guard withholds a node's answers once it has received nothing for Grace while a majority with a leader was ahead, but
-// only while nameservers that are up to date answer in its place. The exported fields must be set before use.
+// only while nameservers that are up to date answer in its place. A node that has started from its disk gets no grace
+// until it has caught up once. The exported fields must be set before use.
 type Guard struct {
 	Grace    time.Duration
 	State    func() *policy.State
@@ -52,9 +53,17 @@ type Guard struct {
 	mu          sync.Mutex
 	seen        map[string]sighting // by member ID
 	leader      string              // the label of the leader that other nodes follow
+	verdict     verdict
+	stored      bool // the node serves the state from its disk, and has not been up to date since its start
 	withholding bool
 	waking      bool
 	confirmed   bool
+}
+
+// A verdict says whether the node should withhold its answers. Both fields imply that other nameservers answer.
+type verdict struct {
+	overdue bool // it has missed changes for Grace
+	missed  bool // it has missed changes
 }
 
 // A sighting is what this node last learned about another.
@@ -84,7 +93,7 @@ func (g *Guard) step(ctx context.Context) {
 	if !g.Behind() {
 		g.aheadAt = time.Time{}
 		g.zones = delegations{}
-		g.conclude("", false)
+		g.noteUpToDate()
 		return
 	}
 
@@ -93,10 +102,11 @@ func (g *Guard) step(ctx context.Context) {
 	overdue := g.isOverdue(intake, found.majorityAhead)
 	resuming := g.Withholding() && time.Since(g.overdueAt) <= resumeWithin
 	allFailed := intake.DiskFailed && !found.diskWorks // the others may stop at any change
-	g.conclude(found.leader, (overdue || resuming) && !allFailed && g.zones.canSpare(s, g.Peers.Self(), found.answering))
+	spare := !allFailed && g.zones.canSpare(s, g.Peers.Self(), found.answering)
+	g.conclude(found.leader, verdict{overdue: spare && (overdue || resuming), missed: spare && found.missed})
 
 	g.statusPoller.Poll(ctx, find.Voters(s, g.Peers.Self()), statusLifetime, g.askStatus)
-	if found.majorityAhead {
+	if found.missed {
 		g.dnsPoller.Poll(ctx, found.current, answerLifetime, g.askDNS)
 	}
 }
@@ -105,6 +115,7 @@ func (g *Guard) step(ctx context.Context) {
 type survey struct {
 	leader        string          // the label of a leader that another node follows
 	majorityAhead bool            // most voters have a leader, and changes that this node lacks
+	missed        bool            // a node that is up to date serves changes that this node does not
 	current       []policy.Member // the nodes that are up to date
 	answering     []string        // the labels of those whose DNS answers
 	diskWorks     bool            // one of the current nodes can store changes
@@ -133,7 +144,8 @@ func (g *Guard) survey(s *policy.State, intake raftstore.Intake) (found survey) 
 		}
 
 		found.leader = max(found.leader, v.Leader)
-		if m.Voter && v.Applied > intake.Committed && (!followsVotes || v.Revision > s.Revision) {
+		counts := !followsVotes || v.Revision > s.Revision
+		if m.Voter && counts && v.Applied > intake.Committed {
 			ahead++
 		}
 		if v.isBehind() || v.Published.Index <= s.Index {
@@ -141,6 +153,7 @@ func (g *Guard) survey(s *policy.State, intake raftstore.Intake) (found survey) 
 		}
 
 		found.current = append(found.current, m)
+		found.missed = found.missed || counts
 		found.diskWorks = found.diskWorks || !v.cannotWrite()
 		if time.Since(v.answered) <= answerLifetime {
 			found.answering = append(found.answering, m.Node)
@@ -202,12 +215,36 @@ func (g *Guard) askDNS(ctx context.Context, m policy.Member) {
 	g.seen[m.ID] = v
 }
 
-// conclude puts a decision into effect.
-func (g *Guard) conclude(leader string, withhold bool) {
+// NoteStoredState must be called before a node that could not catch up at its start serves the state on its disk.
+func (g *Guard) NoteStoredState() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	g.leader = leader
+	g.stored = true
+	g.enforce()
+}
+
+// noteUpToDate lets the node answer, and gives it Grace from now on.
+func (g *Guard) noteUpToDate() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	g.leader, g.verdict, g.stored = "", verdict{}, false
+	g.enforce()
+}
+
+// conclude records what a step has found, and puts it into effect.
+func (g *Guard) conclude(leader string, v verdict) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	g.leader, g.verdict = leader, v
+	g.enforce()
+}
+
+// enforce stops or resumes the answers. The caller must hold g.mu.
+func (g *Guard) enforce() {
+	withhold := g.verdict.overdue || (g.stored && g.verdict.missed)
 	if withhold == g.withholding {
 		return
 	}
@@ -248,8 +285,11 @@ func (g *Guard) Withholding() bool {
 
 // Reason returns why a node that withholds its answers misses changes, and what to do about it.
 func (g *Guard) Reason() string {
-	if g.Intake().DiskFailed {
+	switch {
+	case g.Intake().DiskFailed:
 		return "its disk takes none of the changes that other nodes serve; free some space, or repair the disk"
+	case g.Led():
+		return "it has not caught up with the changes that other nodes serve; if this lasts, check its link to the leader"
 	}
 	return "it receives no changes; check that its cluster port accepts connections"
 }

@@ -142,6 +142,47 @@ func TestWithholdsAfterGrace(t *testing.T) {
 	})
 }
 
+func TestStartingNodeGetsNoGrace(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change    func(*situation)
+		withholds bool
+	}{
+		"it receives nothing":       {func(*situation) {}, true},
+		"it is catching up":         {func(s *situation) { s.perStep = 1 }, true},
+		"it restores a snapshot":    {func(s *situation) { s.received.Busy = true }, true},
+		"it reaches one other node": {func(s *situation) { s.others["ns2"] = nil }, true},
+		"it is cut off":             {func(s *situation) { clear(s.others) }, false},
+		"there is no leader":        {func(s *situation) { s.others["ns2"].Leader, s.others["ns3"].Leader = "", "" }, false},
+		"nobody else answers":       {func(s *situation) { s.silent = []string{"ns2", "ns3"} }, false},
+		"it is the only nameserver": {func(s *situation) { s.setAddress("ns1", "192.0.2.53:53") }, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSituation(t)
+			tc.change(s)
+			if s.run(t, graceSteps/2) {
+				t.Errorf("%s: the node withheld its answers before it had any", name)
+			}
+
+			s.NoteStoredState()
+			if s.muted != tc.withholds {
+				t.Errorf("%s: withholds at once = %v, want %v", name, s.muted, tc.withholds)
+			}
+
+			s.run(t, 3*graceSteps)
+			if s.muted != tc.withholds {
+				t.Errorf("%s: withholds later = %v, want %v", name, s.muted, tc.withholds)
+			}
+
+			s.upToDate = true
+			s.run(t, 1)
+			s.upToDate = false
+			if s.run(t, graceSteps/2) {
+				t.Errorf("%s: the node had no grace after it had caught up", name)
+			}
+		})
+	}
+}
+
 func TestEdgeWithholdsOnlyForAMissedChange(t *testing.T) {
 	for _, missed := range []uint64{0, 1} {
 		synctest.Test(t, func(t *testing.T) {
