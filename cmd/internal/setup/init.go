@@ -19,25 +19,31 @@ import (
 
 // InitCommand returns meridian init.
 func InitCommand() *cobra.Command {
-	return newCommand(&cobra.Command{
+	c := newCommand(&cobra.Command{
 		Use:   "init --region REGION",
 		Short: "Create a cluster, or print a join token on any of its nodes",
 		Long: `Create a cluster. Run this on one machine, and then meridian join on two others.
 
 It writes node.yaml, starts the node, saves a context so that your other commands need no
 token, schedules daily backups, and adds the safety rule keep-names, which refuses mass
-deletions. Each run, on any node, prints a new join token, which lasts an hour, unless it
-changes a setting on a terminal. Only that token goes to standard output.`,
+deletions. It prints a join token, which lasts an hour, and nothing else on standard output.
+A later run, on any node, creates another only with --join-token, or on a terminal if it
+changes no setting.`,
 		Example: `  sudo meridian init --region us-east
   sudo meridian init --region us-east --public-address 192.0.2.53 --allow 10.0.0.0/8
-  sudo meridian init                # later, on any node, for another join token
+  sudo meridian init --join-token   # later, on any node, for another join token
   meridian init --region lab --config node.yaml --data-dir data --dns-port 5300   # without root`,
 		Args: cobra.NoArgs,
 	}, runInit)
+
+	c.Flags().Bool(joinTokenFlag, false, "print a new join token, even if the cluster exists and this is not a terminal")
+	return c
 }
 
+const joinTokenFlag = "join-token"
+
 // rejoinHint tells how a machine returns to its cluster.
-const rejoinHint = "run sudo meridian init on any running node, and give its token to meridian join here"
+const rejoinHint = "run sudo meridian init --join-token on any running node, and give its token to meridian join here"
 
 func runInit(m *machine) error {
 	if m.cmd.Flags().Changed("token") {
@@ -156,7 +162,7 @@ func bootstrap(ctx context.Context, m *machine, cfg node.Config) (token joinToke
 	return token, err
 }
 
-// initAgain finishes an interrupted run, and prints a new join token.
+// initAgain finishes an interrupted run, and prints a new join token if one is wanted.
 func initAgain(m *machine) error {
 	if err := m.update(); err != nil {
 		return err
@@ -183,12 +189,18 @@ func initAgain(m *machine) error {
 	if admin != "" && !(running && refuses(m.cmd.Context(), m.cfg, admin)) {
 		m.saveContext(admin)
 	}
-	if !running {
-		m.say("For a join token, run meridian init again once the node runs.")
+
+	asked, _ := m.cmd.Flags().GetBool(joinTokenFlag)
+	watched := m.terminal() != nil && term.IsTerminal(int(os.Stdout.Fd())) // a script's output often ends up in a log
+	reconfigured := m.rewrite && m.origin == generated
+	switch {
+	case asked && !running:
+		return errors.New("no join token was created, because that needs a running node; start it, and run this again")
+	case !running:
+		m.say("For a join token, run meridian init --join-token once the node runs.")
 		return nil
-	}
-	if m.rewrite && m.origin == generated && term.IsTerminal(int(os.Stdout.Fd())) { // a script may be reading the token
-		m.say("For a join token, run meridian init again without flags.")
+	case !asked && (!watched || reconfigured):
+		m.say("For a join token, run meridian init --join-token.")
 		return nil
 	}
 
@@ -207,6 +219,6 @@ func (m *machine) printToken(token joinToken) {
 	token.Backups = m.settings.Backups
 
 	m.say("\nOn each new machine, run sudo meridian join --region REGION, and paste this token.")
-	m.say("Keep it secret. It lasts an hour; run meridian init on any node for another.\n")
+	m.say("Keep it secret. It lasts an hour; run meridian init --join-token on any node for another.\n")
 	fmt.Fprintln(m.cmd.OutOrStdout(), token.encode())
 }

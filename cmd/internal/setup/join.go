@@ -22,7 +22,7 @@ import (
 
 const (
 	maxTokenInput = 64 << 10
-	newTokenHint  = "sudo meridian init on any node prints a new one"
+	newTokenHint  = "sudo meridian init --join-token on any node prints a new one"
 )
 
 // JoinCommand returns meridian join.

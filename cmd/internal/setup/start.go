@@ -146,13 +146,16 @@ func (m *machine) awaitReady() error {
 }
 
 // adviseOnVoters says what would stop with a region that holds half of the voters, once all nodes but the edges vote.
+// Two voters are on their way to three, which the line about the cluster's size asks for already.
 func (m *machine) adviseOnVoters(members []policy.Member) {
+	var size clusterSize
 	members = slices.Clone(members)
 	for i := range members {
 		members[i].Voter = willVote(members[i])
+		size.count(members[i])
 	}
 
-	if risk, ok := health.SiteRiskOf(members); ok {
+	if risk, ok := health.SiteRiskOf(members); ok && size.voters > 2 {
 		m.say("note: %s, so %s.\n%s.", risk.Summary, risk.Effect, risk.Next)
 	}
 }

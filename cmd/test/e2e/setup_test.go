@@ -69,11 +69,13 @@ func TestInitAndJoin(t *testing.T) {
 	// One run was killed while it prepared the data, and the next while it moved the data into place.
 	ns1.expect("mkdir -p data/enrolled.new/tls && meridian init $NEW --allow 10.0.0.0/8 >token", "meridian serve --config")
 	ns1.expect("mkdir data/enrolled && mv data/tls data/admin.token data/enrolled && meridian init $NEW", "not running")
+	ns1.expect("! meridian init $NEW --join-token", "no join token was created")
 	stop := ns1.serve()
 	ns1.expect("cp node.yaml before && meridian init $NEW && cmp node.yaml before", "1 node, and none may fail")
 	ns1.expect("meridian get config -o yaml", "keep-names")
 	ns1.expect("echo 'regions: [{name: us}]' | meridian apply -f - --prune --yes 2>&1", "safety-rule/keep-names stays")
 	ns1.expect("meridian token list | grep join-", " node ")
+	ns1.expect(`meridian init $NEW >again && test ! -s again && test "$(meridian token list | grep -c join-)" = 1`, "init --join-token")
 	ns1.expect("meridian context show", " local\n")
 
 	ns2.expect("! echo mer_unknown | meridian join $NEW --peer "+ns1.cluster+" && test ! -e node.yaml", "does not accept")
@@ -87,10 +89,10 @@ func TestInitAndJoin(t *testing.T) {
 	ns2.expect("meridian context list", "no contexts")
 	ns2.expect("cmp data/backup.passphrase "+ns1.dir+"/data/backup.passphrase && cat node.yaml", "data/backups")
 
-	// Any node prints a join token. A credential that was given is never replaced by the data directory's.
+	// Any node prints a join token when asked. A credential that was given is never replaced by the data directory's.
 	const socket = " --addr unix:$PWD/data/api.sock"
-	ns2.expect("cp node.yaml before && meridian init -c node.yaml && cmp node.yaml before", "merjoin_")
-	ns1.expect(`awk '1; /^cluster:/ {print "  bootstrap: true"}' node.yaml >by-hand && meridian init -c by-hand`, "merjoin_")
+	ns2.expect("cp node.yaml before && meridian init -c node.yaml --join-token && cmp node.yaml before", "merjoin_")
+	ns1.expect(`awk '1; /^cluster:/ {print "  bootstrap: true"}' node.yaml >by-hand && meridian init -c by-hand --join-token`, "merjoin_")
 	ns2.expect("meridian audit"+socket, "local/root from ns2 (claimed user ")
 	ns2.expect("! meridian audit --token wrong"+socket, "unknown token")
 	ns2.expect("meridian context add ci --token-env UNSET"+socket+" && ! meridian audit", "no API token")
