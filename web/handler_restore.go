@@ -68,27 +68,34 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 	warnings = append(warnings, activationWarnings(state, from)...)
 	body.Access = options.Access
 	body.SkipAccess = options.SkipAccess
-	body.Controls = params.Controls == nil || *params.Controls
+	body.Controls = params.Controls != nil && *params.Controls
 	body.Force = params.Force
 	ch.Body = body
 	if params.DryRun {
 		forced := body
 		forced.Force = true
-		s.planRestore(c, state, ch, forced, warnings, codes)
+		s.planRestore(c, state, from, ch, forced, warnings, codes)
 		return
 	}
 
 	if out, ok := s.proposeOrAbort(c, ch); ok {
 		r := s.awaitPublication(c, out)
-		for _, text := range movedNameservers(state, s.cfg.Node.State()) {
+		next := s.cfg.Node.State()
+		for _, text := range movedNameservers(state, next) {
 			r.Warnings = append(r.Warnings, text)
 			r.WarningCodes = append(r.WarningCodes, api.WarningCode{Code: message.NameserverMoved, Message: text})
 		}
 
 		r.WarningCodes = append(codes, r.WarningCodes...)
 		r.Warnings = append(append(warnings, r.Warnings...), s.snapshotWarnings(c)...)
-		s.writeJSON(c, http.StatusOK, r)
+		s.writeJSON(c, http.StatusOK, restoreResult{r, s.restoreTodo(state, next, from, body)})
 	}
+}
+
+// restoreResult is the api.ConfigResult of a restore.
+type restoreResult struct {
+	api.WriteResult
+	Todo []string `json:"todo,omitempty"`
 }
 
 // accessOptions returns a restore with only the fields about access set. SkipAccess needs a feature level, so it is set
@@ -112,7 +119,7 @@ func (s *server) ResumeDrillSchedules(c *gin.Context, params api.ResumeDrillSche
 }
 
 // planRestore responds with a preview of a restore.
-func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Change, forced change.Restore, warnings []string, codes []api.WarningCode) {
+func (s *server) planRestore(c *gin.Context, state, from *policy.State, ch change.Change, forced change.Restore, warnings []string, codes []api.WarningCode) {
 	next, out, err := s.dryRunForced(state, ch, forced)
 	var r planResponse
 	if err == nil {
@@ -132,12 +139,18 @@ func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Chan
 
 	r.WarningCodes = append(codes, r.WarningCodes...)
 	r.Warnings = append(warnings, r.Warnings...)
+	r.Todo = s.restoreTodo(state, next, from, forced)
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, r)
 }
 
-// movedNameservers warns of the nameservers that a restore points at former addresses of nodes.
+// movedNameservers warns of the nameservers that a restore points at former addresses of nodes. In a new cluster, that is
+// to be expected, and restoreTodo names them.
 func movedNameservers(before, after *policy.State) (warnings []string) {
+	if change.NeverConfigured(before) {
+		return nil
+	}
+
 	known := map[[3]string]bool{}
 	key := func(s assess.StaleNameserver) [3]string { return [3]string{string(s.Zone), string(s.Name), s.Host} }
 	for _, s := range assess.NameserversOf(before).Stale {

@@ -62,7 +62,7 @@ func TestRestoreDryRun(t *testing.T) {
 	r.call("PUT", "/zones/example.com/rrsets/new.example.com/A", `{"ttl":300,"records":["192.0.2.9"]}`, "Content-Type", asJSON).wantStatus(201)
 	before := r.node.State()
 
-	plan := r.restore("?dryRun=true", backup).wantStatus(200)
+	plan := r.restore("?dryRun=true&controls=true", backup).wantStatus(200)
 	p := decode[api.ConfigResult](plan)
 	for _, want := range []string{"add service/www.example.com", "remove zone/example.com new.example.com A", "add control/c"} {
 		if !strings.Contains(formatChanges(p), want) {
@@ -72,17 +72,31 @@ func TestRestoreDryRun(t *testing.T) {
 	if r.node.State() != before || !p.DryRun {
 		t.Error("a dry run has changed something")
 	}
-	if p := decode[api.ConfigResult](r.restore("?dryRun=true&controls=false", backup).wantStatus(200)); strings.Contains(formatChanges(p), "control/") {
+	if p := decode[api.ConfigResult](r.restore("?dryRun=true", backup).wantStatus(200)); strings.Contains(formatChanges(p), "control/") {
 		t.Errorf("the plan without controls has\n%s", formatChanges(p))
 	}
 	r.restore("", backup, "If-Match", `"1"`).wantProblem(412, "stale")
-	done := decode[api.ConfigResult](r.restore("", backup, "If-Match", plan.header.Get("ETag")).wantStatus(200))
+	done := decode[api.ConfigResult](r.restore("?controls=true", backup, "If-Match", plan.header.Get("ETag")).wantStatus(200))
 	if done.Revision != before.Revision+1 || !r.node.State().Services.Has("www.example.com") || r.node.State().Controls.Len() != 1 {
 		t.Errorf("the restore returned %+v, want revision %d, with the service and one control",
 			done, before.Revision+1)
 	}
 	r.node.SetFeature(feature.Drill)
 	r.restore("", backup).wantProblem(409, "conflict")
+}
+
+func TestRestoreLeavesDrainsAsTheyAre(t *testing.T) {
+	r := newLoadedRig(t)
+	r.drain(drainUSEast).wantStatus(201)
+	backup := r.takeBackup("")
+	r.call("DELETE", "/controls/c6", "").wantStatus(200)
+	r.drain(`{"target":"region/eu-central","action":"drain","reason":"later"}`).wantStatus(201)
+	before := r.node.State().Controls.Sum()
+
+	done := decode[api.ConfigResult](r.restore("", backup).wantStatus(200))
+	if s := r.node.State(); s.Controls.Sum() != before || done.Todo != nil {
+		t.Errorf("there are %d controls and the steps %q, want only the later drain, and no steps", s.Controls.Len(), done.Todo)
+	}
 }
 
 // Credentials in a passphrase-protected backup need the passphrase, and any that are lost cause an error or a warning.

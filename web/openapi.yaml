@@ -3957,8 +3957,9 @@ paths:
         Members, the audit log, tokens and users are not affected.
         Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
         Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
-        Active controls stay, and the backup's controls are added.
+        Active controls stay, and those that have ended do not come back, unless `controls` is set.
         A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
+        That includes its controls, the real failovers that made them, and its open pages. `todo` then lists what is left to do.
 
         The cluster opens its own old backups with the keys and passphrases that it has replaced.
         After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.
@@ -3966,7 +3967,7 @@ paths:
         - {name: dryRun, in: query, description: Preview the change without applying it., schema: {type: boolean, default: false}}
         - {name: access, in: query, description: 'Also restore tokens, users and OIDC settings. Those created since the backup stay.', schema: {type: boolean, default: false}}
         - {name: skipAccess, in: query, description: 'Leave out tokens, users, TSIG keys and OIDC settings even on a new cluster, which needs feature level 17.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}}
-        - {name: controls, in: query, description: Restore drains and other controls that have not expired. A gradual control stays at the step it had reached. Controls from drills are not restored., schema: {type: boolean, default: true, x-go-type-skip-optional-pointer: false}}
+        - {name: controls, in: query, description: 'Bring back the backup''s drains and other controls in a running cluster, even if they have been ended since. A new cluster always gets them. A gradual control stays at the step it had reached. Expired controls, and those from drills, are not restored.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}}
         - {name: force, in: query, description: 'Allow deleting more than 10 objects or 20% of a kind, whichever is larger.', schema: {type: boolean, default: false}}
         - {$ref: '#/components/parameters/X-Passphrase'}
         - {$ref: '#/components/parameters/If-Match'}
@@ -5057,6 +5058,7 @@ components:
         nodes: {type: array, description: The progress of each node. Absent for a dry run., items: {$ref: '#/components/schemas/Publication'}}
         unpublished: {type: array, description: The nodes that have not published the change yet. Absent for a dry run., items: {type: string}}
         replayed: {type: boolean, description: The request was a retry of a write that was already applied.}
+        todo: {type: array, description: 'Only for a restore into a new cluster: what is left to do after it, in order.', items: {type: string}}
         notes: {type: array, description: 'Dry run only: how long each new monitor takes to fail new connections over, and which keys would shorten that.', items: {type: string}}
         dryRun: {type: boolean, description: 'This was a dry run, and nothing changed.'}
         changes: {type: array, description: 'Dry run only: up to 1,000 differences. If there are more, deletions come first.', items: {$ref: '#/components/schemas/Edit'}}

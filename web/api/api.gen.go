@@ -1793,6 +1793,9 @@ type ConfigResult struct {
 	// Sentences The warnings that a client can say in its own terms. It may be absent.
 	Sentences []Sentence `json:"sentences,omitzero"`
 
+	// Todo Only for a restore into a new cluster: what is left to do after it, in order.
+	Todo []string `json:"todo,omitempty,omitzero"`
+
 	// Ttls Dry run only: the number of services whose clients would get the same records with another TTL.
 	Ttls int `json:"ttls,omitempty,omitzero"`
 
@@ -12729,7 +12732,7 @@ type RestoreParams struct {
 	// SkipAccess Leave out tokens, users, TSIG keys and OIDC settings even on a new cluster, which needs feature level 17.
 	SkipAccess *bool `form:"skipAccess,omitempty" json:"skipAccess,omitempty"`
 
-	// Controls Restore drains and other controls that have not expired. A gradual control stays at the step it had reached. Controls from drills are not restored.
+	// Controls Bring back the backup's drains and other controls in a running cluster, even if they have been ended since. A new cluster always gets them. A gradual control stays at the step it had reached. Expired controls, and those from drills, are not restored.
 	Controls *bool `form:"controls,omitempty" json:"controls,omitempty"`
 
 	// Force Allow deleting more than 10 objects or 20% of a kind, whichever is larger.
@@ -15430,8 +15433,9 @@ type ClientInterface interface {
 	// Members, the audit log, tokens and users are not affected.
 	// Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
 	// Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
-	// Active controls stay, and the backup's controls are added.
+	// Active controls stay, and those that have ended do not come back, unless `controls` is set.
 	// A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
+	// That includes its controls, the real failovers that made them, and its open pages. `todo` then lists what is left to do.
 	//
 	// The cluster opens its own old backups with the keys and passphrases that it has replaced.
 	// After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.
@@ -19861,8 +19865,9 @@ func (c *Client) GetResidual(ctx context.Context, params *GetResidualParams, req
 // Members, the audit log, tokens and users are not affected.
 // Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
 // Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
-// Active controls stay, and the backup's controls are added.
+// Active controls stay, and those that have ended do not come back, unless `controls` is set.
 // A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
+// That includes its controls, the real failovers that made them, and its open pages. `todo` then lists what is left to do.
 //
 // The cluster opens its own old backups with the keys and passphrases that it has replaced.
 // After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.

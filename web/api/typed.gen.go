@@ -2863,8 +2863,9 @@ type ClientWithResponsesInterface interface {
 	// Members, the audit log, tokens and users are not affected.
 	// Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
 	// Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
-	// Active controls stay, and the backup's controls are added.
+	// Active controls stay, and those that have ended do not come back, unless `controls` is set.
 	// A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
+	// That includes its controls, the real failovers that made them, and its open pages. `todo` then lists what is left to do.
 	//
 	// The cluster opens its own old backups with the keys and passphrases that it has replaced.
 	// After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.
@@ -19965,8 +19966,9 @@ func (c *ClientWithResponses) GetResidualWithResponse(ctx context.Context, param
 // Members, the audit log, tokens and users are not affected.
 // Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
 // Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
-// Active controls stay, and the backup's controls are added.
+// Active controls stay, and those that have ended do not come back, unless `controls` is set.
 // A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
+// That includes its controls, the real failovers that made them, and its open pages. `todo` then lists what is left to do.
 //
 // The cluster opens its own old backups with the keys and passphrases that it has replaced.
 // After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.

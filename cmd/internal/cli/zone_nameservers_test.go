@@ -157,7 +157,8 @@ func TestNameserversAfterRestore(t *testing.T) {
 		r.node.SetState(fresh)
 		r.place(1, "192.0.2.61")
 
-		r.feed("restore - --yes", file.String(), "meridian zone nameservers")
+		r.feed("restore - --yes", file.String(), "Left to do:", "are still at 192.0.2.1, 192.0.2.2, 192.0.2.3", "meridian zone nameservers",
+			"cached addresses", "HTTPS at the names that your sidecars use", "!warning: after the restore")
 		r.run("status", "ns1.example.com is at 192.0.2.1", "ns2.example.com is at 192.0.2.2", "!other.example.com")
 		r.run("zone nameservers --yes", "ns1.example.com. 300 A 192.0.2.61", "! NS ")
 

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
@@ -29,8 +30,8 @@ type Backup struct {
 	Open       func(name string, sealed []byte) ([]byte, error) // unseals with the cluster's key; required with a passphrase
 }
 
-// backupState returns the part of s that a backup contains: configuration, zones, controls, credentials and verdicts.
-// The rest belongs to this particular cluster, or is soon reported again.
+// backupState returns the part of s that a backup contains: configuration, zones, controls, credentials, verdicts
+// and open pages. The rest belongs to this particular cluster, or is soon reported again.
 func backupState(s *policy.State, history bool) *policy.State {
 	b := policy.NewState()
 	b.Header = policy.Header{Index: s.Index, Clock: s.Clock, Feature: s.Feature, Revision: s.Revision, ConfigRevision: s.ConfigRevision}
@@ -62,13 +63,18 @@ func backupState(s *policy.State, history bool) *policy.State {
 		b.AuditHead = s.AuditHead
 		b.Audit = s.Audit
 		b.AuditKept = s.AuditKept
-		b.Reports = s.Reports
+		b.Reports = s.Reports.Copy()
 
 		for id, r := range s.Drills.All {
 			if r.Ended() {
 				b.Drills.Set(id, r)
 			}
 		}
+	}
+
+	if s.Feature >= feature.RestoredDrains {
+		b.Incidents = s.Incidents
+		backUpFailovers(b, s)
 	}
 	return b
 }

@@ -100,7 +100,7 @@ func (b StartDrill) apply(tx *txn) error {
 // start creates a run of a plan.
 func (b StartDrill) start(tx *txn, plan policy.DrillPlan) error {
 	r := policy.Drill{
-		ID: fmt.Sprintf("d%d", tx.Index), Plan: plan, Actor: tx.change.Actor, Person: tx.change.Person, Reason: strings.TrimSpace(tx.change.Reason), Due: b.Due, Practice: b.Practice || plan.Practice,
+		ID: tx.newRunID(), Plan: plan, Actor: tx.change.Actor, Person: tx.change.Person, Reason: strings.TrimSpace(tx.change.Reason), Due: b.Due, Practice: b.Practice || plan.Practice,
 		Phase: policy.DrillPreflight, CreatedAt: tx.Clock, PhaseAt: tx.Clock, ExpiresAt: tx.Clock + int64(policy.MaxDrillDuration), Steps: plan.Compile(),
 	}
 	if tx.Drills.Has(r.ID) {
@@ -149,6 +149,19 @@ func (b StartDrill) start(tx *txn, plan policy.DrillPlan) error {
 	tx.pruneDrills()
 	tx.outcome.Made = r.ID
 	return nil
+}
+
+// newRunID returns the ID of a run that this change creates. It passes over the IDs of the runs and reports that a restore
+// has brought from another cluster's log.
+func (tx *txn) newRunID() string {
+	for n := tx.Index; ; n++ {
+		id := fmt.Sprintf("d%d", n)
+		r, ok := tx.Drills.Get(id)
+		taken := (ok && r.CreatedAt != tx.Clock) || tx.Reports.Has(id) // a change that starts two runs must fail
+		if !taken || tx.Feature < feature.RestoredDrains {
+			return id
+		}
+	}
 }
 
 // unfinishedDrills returns the number of drill runs that have not ended.

@@ -35,7 +35,7 @@ func (b StartFailover) apply(tx *txn) error {
 		return err
 	}
 
-	r.ID = fmt.Sprintf("d%d", tx.Index)
+	r.ID = tx.newRunID()
 	r.Actor, r.Person = tx.change.Actor, tx.change.Person
 	r.Reason = strings.TrimSpace(tx.change.Reason)
 	r.CreatedAt, r.PhaseAt = tx.Clock, tx.Clock

@@ -5,14 +5,11 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/base/message"
-	"github.com/meridian-gtm/meridian/policy/writes/safety"
 )
 
 // Restore replaces the configuration and zones with those of a backup, in one change. Members, the audit log, current
@@ -21,7 +18,7 @@ import (
 type Restore struct {
 	Of       string `json:"of"`                 // identifies the backup by cluster ID and revision
 	Access   bool   `json:"access,omitempty"`   // also restore tokens, users and the OIDC settings
-	Controls bool   `json:"controls,omitempty"` // also restore controls
+	Controls bool   `json:"controls,omitempty"` // also restore controls in a running cluster
 	Force    bool   `json:"force,omitempty"`    // allow deleting more than DeleteLimit
 	Size     int    `json:"size"`               // uncompressed size of Data in bytes
 	Data     []byte `json:"-"`                  // the backup, its credentials sealed with this cluster's key
@@ -124,6 +121,7 @@ func (b Restore) apply(tx *txn) error {
 
 	if fresh {
 		tx.restoreEntryPoints(from)
+		tx.inheritPages(from)
 	}
 
 	tx.restoreUnpruned(from)
@@ -137,7 +135,9 @@ func (b Restore) apply(tx *txn) error {
 
 	tx.checkPerControl = true
 	if fresh || b.Controls {
-		tx.restoreControls(from, fresh)
+		tx.restoreFailovers(from, tx.restoreControls(from, fresh), fresh)
+	} else {
+		tx.warnOfForeignControls(from)
 	}
 	if restoreSums(before) != restoreSums(tx.State) || before.Cluster.OIDC != tx.Cluster.OIDC || before.Geolocation() != tx.Geolocation() {
 		tx.bumpRevision()
@@ -254,90 +254,4 @@ func (tx *txn) restoreAccess(from *policy.State) error {
 		return apierr.Errorf(apierr.Conflict, "restoring would leave %d tokens and %d users, but the limits are %d and %d; revoke some first", tx.Tokens.Len(), tx.Users.Len(), policy.MaxTokens, policy.MaxUsers)
 	}
 	return nil
-}
-
-// restoreControls restores operators' controls, except those that have expired or would be unsafe now. Current controls
-// stay.
-func (tx *txn) restoreControls(from *policy.State, fresh bool) {
-	for _, was := range from.Controls.All {
-		c, ok := restoredControl(was, tx.Clock)
-		if !ok || tx.hasEquivalentControl(c) {
-			continue
-		}
-
-		c.ID, c.Moved = tx.newControlID(), tx.Index
-		if c.Binding != nil && c.Binding.GoneAt != 0 && !tx.coversItsMachine(&c) {
-			tx.setAside(c)
-			continue
-		}
-		if c.Binding != nil {
-			c = withOwnBinding(c)
-			c.Binding.GoneAt = 0
-		}
-
-		what := fmt.Sprintf("the %s of %s (%s: %s)", c.Action, c.Target, c.Actor, c.Reason)
-		before := tx.Clone()
-		tx.Controls.Set(c.ID, c)
-
-		if err := safety.Evaluate(before, tx.State, safety.Options{Actor: c.Actor, Alone: true}).Err(safety.Options{Override: c.Override, Spent: stringSet(c.Override)}); err != nil && !fresh {
-			tx.Controls = before.Controls
-			tx.warnf("%s is not restored from the backup: %v", what, tx.oneLine(err))
-			continue
-		}
-
-		if tx.isTrial { // the ID depends on the log index, and so is not known yet
-			tx.outcome.Warn(message.Coded(message.ControlBack, "the backup contained a traffic override, which you may no longer need; %s comes back: lift it if it is over", what))
-		} else {
-			tx.outcome.Warn(message.Coded(message.ControlBack, "the backup contained a traffic override, which you may no longer need; %s comes back, as control/%s: lift it if it is over", what, c.ID))
-		}
-
-		if tx.awaitDestination(c.ID) {
-			tx.outcome.Warn(message.Coded(message.ControlBack, "%s: %s", what, tx.Controls.Ref(c.ID).Problem))
-		}
-	}
-}
-
-// oneLine returns an error's text on one line, for a warning. Below feature.Codes warnings are hashed, so it returns err.
-func (tx *txn) oneLine(err error) any {
-	if tx.Feature < feature.Codes {
-		return err
-	}
-	return message.Of(err).OneLine()
-}
-
-// stringSet returns the strings as a set.
-func stringSet(rules []string) map[string]bool {
-	all := map[string]bool{}
-	for _, r := range rules {
-		all[r] = true
-	}
-	return all
-}
-
-// restoredControl returns a backup's control as it is restored at the time now, or false if it has expired, was
-// rejected or is not an operator's. A ramp in progress is frozen at its current step.
-func restoredControl(c policy.Control, now int64) (_ policy.Control, ok bool) {
-	if _, over := c.NextPhase(now, 0); over || c.Source != policy.ByOperator || c.Phase == policy.Refused {
-		return c, false
-	}
-	if c.HasStepsLeft() {
-		r := *c.Ramp
-		r.Steps = r.Steps[:r.Done]
-		c.Ramp = &r
-		c.Phase = policy.InForce
-		c.Problem = ""
-		c.Why = nil
-	}
-	return c, c.Ramp == nil || c.Phase != policy.InForce || c.Ramp.Done > 0
-}
-
-// hasEquivalentControl reports whether the control already exists, under any ID.
-func (tx *txn) hasEquivalentControl(c policy.Control) bool {
-	for _, o := range tx.Controls.All {
-		sameTarget := o.Target == c.Target || slices.Contains(o.Formerly, c.Target)
-		if sameTarget && o.Action == c.Action && o.Actor == c.Actor && o.CreatedAt == c.CreatedAt {
-			return true
-		}
-	}
-	return false
 }

@@ -42,14 +42,14 @@ func restoreCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 		Long: `Restore the configuration, zones and secrets from a backup as one atomic change. DNS keeps
 answering throughout. Requires the admin role.
 
-Members, the audit log, tokens, users and active drains are kept. The backup's drains, shares
-and forced states are added unless you pass --controls=false. Pass --access to restore its
-tokens and users too. A new, unconfigured cluster gets everything in the backup, unless you pass
---access=false.
+Members, the audit log, tokens, users and drains stay as they are. Pass --access to restore
+the backup's tokens and users, and --controls for its drains, shares and forced states. A new,
+unconfigured cluster gets everything in the backup, unless you pass --access=false, and the
+command then lists what is left to do.
 
 The cluster opens its own backups from before a rekey or a change of the passphrase by itself.
 
-The command asks before it deletes anything or brings back one of those. The previous state
+The command asks before it deletes anything or brings back a drain. The previous state
 is saved in your cache directory so you can undo the restore.
 
 A backup cannot go through a draft, so use --override for review rules as well as safety
@@ -80,6 +80,7 @@ rules.`,
 				}
 				fmt.Fprintf(cmd.OutOrStdout(), "The backup is %s.\n", r.header)
 				cmdutil.PrintPlan(cmd.OutOrStdout(), plan)
+				printTodo(cmd.OutOrStdout(), "Left to do after the restore", plan.Todo)
 				return nil
 			}
 			return r.restore(cmd, g, conn, plan, planned.Revision())
@@ -89,7 +90,7 @@ rules.`,
 	r.passphrase.AddFileFlag(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes and their effect on clients")
 	c.Flags().BoolVar(&r.access, "access", false, "also restore tokens, users, TSIG keys and OIDC settings, and keep newer ones (default: only on a new cluster)")
-	c.Flags().BoolVar(&r.controls, "controls", true, "restore the backup's drains, shares and forced states")
+	c.Flags().BoolVar(&r.controls, "controls", false, "also bring back the backup's drains, shares and forced states that have ended since (a new cluster always gets them)")
 	c.Flags().BoolVar(&r.force, "force", false, cmdutil.ForceUsage)
 	cmdutil.AddYesFlag(c, &r.yes)
 	cmdutil.AddReasonFlag(c, g)
@@ -157,7 +158,7 @@ func (r *restoreJob) plan(cmd *cobra.Command, conn *cmdutil.Connection) (api.Con
 func (r *restoreJob) send(cmd *cobra.Command, conn *cmdutil.Connection, params *api.RestoreParams) (api.ConfigResult, *cmdutil.Response, error) {
 	conn.ExtendTimeout(cmd.Context(), 15*time.Minute)
 	params.Access = r.access
-	params.Controls = &r.controls
+	params.Controls = &r.controls // also if false, which is not the default in release 0.9.0
 	params.Force = r.force
 	params.XPassphrase = r.passphraseText
 	if r.skipAccess {
@@ -241,9 +242,6 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *c
 
 	fmt.Fprintf(out, "Restored the backup %s, as revision %d.\n", r.header, result.Revision)
 	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
-	if r.header.Zones > 0 {
-		fmt.Fprintln(out, "If nodes have other addresses than at the time of the backup, run: meridian zone nameservers")
-	}
 
 	switch {
 	case empty:
@@ -254,7 +252,18 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *c
 		cmdutil.PrintNoUndo(out, "the previous state could not be saved; try meridian rollback")
 	}
 
+	printTodo(out, "Left to do", result.Todo)
 	return nil
+}
+
+// printTodo prints numbered steps under a heading, if there are any.
+func printTodo(out io.Writer, heading string, steps []string) {
+	if len(steps) > 0 {
+		fmt.Fprintf(out, "\n%s:\n", heading)
+	}
+	for i, step := range steps {
+		fmt.Fprintf(out, "  %d. %s\n", i+1, step)
+	}
 }
 
 // confirmationText lists what the restore deletes and which controls it brings back. For a terminal, it adds the owned

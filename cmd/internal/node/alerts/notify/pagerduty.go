@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // maxDetailServices limits the services in the details of a PagerDuty event, which may have 512 KB.
@@ -87,8 +88,12 @@ func withRoutingKey(event []byte, key string) ([]byte, error) {
 }
 
 // dedupKey returns a page's PagerDuty dedup_key. A key over 255 bytes is shortened and ends in a hash, so that it
-// stays unique.
+// stays unique. An inherited page keeps the dedup_key under which the lost cluster opened it.
 func dedupKey(cluster, key string) string {
+	if page, origin, ok := strings.Cut(key, change.InheritedMark); ok {
+		cluster, key = origin, page
+	}
+
 	text := "meridian/" + cluster + "/" + key
 	if len(text) <= 255 {
 		return text

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // A Pager keeps the pages of one receiver. It is not safe for concurrent use.
@@ -49,6 +50,12 @@ func (pg *page) isOver() bool { return len(pg.problems) == 0 && !pg.staleSince.I
 // resolved or sent anew, so that such a notice is due at once.
 func (pg *page) isAccepted() bool { return pg.Accepted.Severity != "" }
 
+// isPresumed reports whether a lost cluster may have opened the page, and none of this cluster's problems is on it. Such a
+// page is never sent, but only resolved once its topic is over.
+func (pg *page) isPresumed() bool {
+	return len(pg.problems) == 0 && strings.Contains(pg.key, change.InheritedMark)
+}
+
 // repeatMark separates a problem's key from the number of a further page about it, as in "pool/a#2".
 const repeatMark = "#"
 
@@ -72,7 +79,7 @@ func (p *Pager) Step(firing []Problem, facts Facts, now time.Time) (due []string
 		case !pg.mayHaveArrived:
 			delete(p.pages, key)
 			continue
-		case p.hasEscalated(pg):
+		case p.hasEscalated(pg), pg.isPresumed() && p.problems[pg.topic()] != nil:
 			pg.staleSince = time.Time{}
 		default:
 			pg.Accepted = Extent{}

@@ -16,6 +16,9 @@ import (
 //
 // Earlier releases stored shorter records. Below feature.Receipts they have no receipt, and the severity is empty if the
 // page must be sent again. Below feature.Pages, they have only the key.
+//
+// A restore into a new cluster writes records too, in change's inheritPages. Those of the pages that it only presumes
+// list no problems.
 
 // A receipt says what a receiver has accepted of a page, and at which destination. In a record, Accepted has at most
 // its severity if the lists are too long.
@@ -59,6 +62,13 @@ func New(timing Timing, records []string) *Pager {
 	// If several pages have the same topic, the problem belongs to the latest.
 	for _, pg := range slices.Backward(bare) {
 		p.restore(pg, pg.topic())
+	}
+
+	// The topic of a presumed page counts as having just stopped, so that it has time to fire in this cluster.
+	for _, pg := range p.pages {
+		if key := pg.topic(); pg.isPresumed() && p.problems[key] == nil {
+			p.problems[key] = &tracked{Key: key, width: widthOf(key), told: true}
+		}
 	}
 	return p
 }

@@ -1,0 +1,44 @@
+package notify
+
+import (
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/model/notification"
+)
+
+func TestInheritedPageEndsWithItsCause(t *testing.T) {
+	s := newShift(t, 3, notification.Route{})
+	s.set(policy.Down, "us", 0, 1)
+	s.elect([]string{"pool/us0#of-lost\ncritical\npool/us0\nendpoint/us0/a\n{}"})
+	s.wait(120, "+pool/us0#of-lost")
+
+	s.set(policy.Up, "us", 0, 1)
+	s.wait(60)
+	s.wait(1, "-pool/us0#of-lost")
+}
+
+func TestPresumedPagesAreOnlyResolved(t *testing.T) {
+	s := newShift(t, 3, notification.Route{})
+	var records []string
+	for _, key := range []string{"no-leader", "member/gone", "pool/us0", "pool/us1", "pool/eu0"} {
+		records = append(records, key+"#of-lost\ncritical\n{}")
+	}
+
+	s.elect(records)
+	s.wait(30)
+	s.set(policy.Down, "us", 0, 3) // as the first probes find
+	s.wait(30, "+region/us")
+	s.wait(1, "-member/gone#of-lost", "-no-leader#of-lost", "-pool/eu0#of-lost")
+
+	s.elect(s.sender.pager.Records(nil))
+	s.wait(120)
+	s.set(policy.Up, "us", 0, 3)
+	s.wait(61, "-pool/us0#of-lost", "-pool/us1#of-lost", "-region/us")
+}
+
+func TestInheritedPageKeepsItsDedupKey(t *testing.T) {
+	if got, want := dedupKey("new", "pool/us#2#of-lost"), dedupKey("lost", "pool/us#2"); got != want {
+		t.Errorf("the dedup key is %s, want %s", got, want)
+	}
+}
