@@ -18,10 +18,10 @@ import (
 type Config struct {
 	// Listen lists the addresses on which to serve UDP and TCP. Each is `IP:PORT`, or `:PORT` for all IPv4 and IPv6
 	// addresses. Default `[":53"]`.
-	Listen []string `json:"listen"`
+	Listen []string `json:"listen" form:"listener"`
 	// Advertise is the `IP:PORT` at which other machines query the node. Without it, the node derives this
 	// [DNS address](/docs/reference/node#the-dns-address) from its listeners.
-	Advertise string `json:"advertise,omitempty"`
+	Advertise string `json:"advertise,omitempty" form:"ipPort"`
 	// UDPSize is the largest UDP response in bytes, and the size advertised with EDNS: 512 to 1400 (RFC 9715). Default
 	// `1232`.
 	UDPSize int `json:"udpSize,omitempty"`

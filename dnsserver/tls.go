@@ -19,7 +19,7 @@ import (
 type TLSConfig struct {
 	// Listen lists the addresses on which to serve DNS over TLS, such as `["192.0.2.53:853"]`. They cannot use port 53
 	// or overlap `dns.listen`.
-	Listen []string `json:"listen"`
+	Listen []string `json:"listen" form:"listener"`
 	// Cert is the PEM file with the certificate chain.
 	Cert string `json:"cert"`
 	// Key is the PEM file with that certificate's private key.

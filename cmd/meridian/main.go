@@ -29,5 +29,6 @@ func main() {
 func rootCommand() *cobra.Command {
 	version, commit := buildVersion()
 	return cli.Command(version, commit, setup.InitCommand(), setup.JoinCommand(), setup.ScheduleBackupsCommand(),
-		serve.Command(version, ownManual()), serve.RecoverCommand(), demo.Command(version, ownManual()), exportManualCommand())
+		serve.Command(version, ownManual()), serve.RecoverCommand(), serve.SleepCommand(),
+		demo.Command(version, ownManual()), exportManualCommand())
 }

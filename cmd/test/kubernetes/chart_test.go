@@ -98,7 +98,7 @@ func TestChart(t *testing.T) {
 				{"api.port=8081,config.dns.tls.listen={:8853}", "53/TCP:5353 53/UDP:5353 853/TCP:8853"},
 				{"recover=meridian-2", "53/TCP:5353 53/UDP:5353"},
 			} {
-				s.helm(t, append([]string{"upgrade", "--install", "meridian", chartDir, "-n", namespace, "--create-namespace", "--set", step.set}, flags...)...)
+				s.helm(t, append([]string{"upgrade", "--install", "meridian", chartDir, "-n", namespace, "--create-namespace", "--set", "api.insecure=true," + step.set}, flags...)...)
 				if got := s.routes(t, namespace); got != step.want {
 					t.Errorf("after --set %s, the DNS Service has %s, want %s", step.set, got, step.want)
 				}

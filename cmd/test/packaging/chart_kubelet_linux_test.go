@@ -2,6 +2,7 @@ package packaging
 
 import (
 	"cmp"
+	"crypto/tls"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -27,6 +28,9 @@ const chartDir = "deploy/helm/meridian"
 
 // kubeVersion is the flag to render with. Some builds of Helm 3 assume 1.20, which the chart refuses.
 const kubeVersion = "--kube-version=1.33.0"
+
+// plainHTTP is the flag that lets the chart render without a certificate.
+const plainHTTP = "--set=api.insecure=true"
 
 // manifest has the fields that the tests read, of any kind of Kubernetes object.
 type manifest struct {
@@ -57,6 +61,9 @@ type podContainer struct {
 			Secret struct{ Name, Key string } `yaml:"secretKeyRef"`
 		} `yaml:"valueFrom"`
 	}
+	Readiness struct {
+		Get struct{ Scheme string } `yaml:"httpGet"`
+	} `yaml:"readinessProbe"`
 }
 
 // manifests are a release's objects by "Kind/name".
@@ -128,6 +135,7 @@ type kubelet struct {
 	hosts            *os.File
 	subnet, starts   int
 	dnsPort, apiPort string
+	cert, key        string // the files of the Secret in api.tlsSecret
 }
 
 type pod struct {
@@ -146,9 +154,11 @@ func newKubelet(t *testing.T, subnet int) *kubelet {
 		t.Skipf("no mount namespace can be made: %v: %s", err, out)
 	}
 
-	dir, err := os.MkdirTemp("", "pods") // short enough for Unix sockets
-	k := &kubelet{Cluster: &harness.Cluster{T: t, Dir: dir, Client: http.DefaultClient}, subnet: subnet}
+	dir, err := os.MkdirTemp("", "pods")                                                                       // short enough for Unix sockets
+	prober := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} // as a kubelet is
+	k := &kubelet{Cluster: &harness.Cluster{T: t, Dir: dir, Client: prober}, subnet: subnet}
 	k.Must(err)
+	k.cert, k.key = k.WriteSelfSignedCert("meridian-api.meridian.svc")
 	k.hosts, err = os.Create(filepath.Join(dir, "hosts"))
 	k.Must(err)
 	k.Must(os.WriteFile(filepath.Join(dir, "nsswitch.conf"), []byte("hosts: files\n"), 0o600))
@@ -168,7 +178,7 @@ func newKubelet(t *testing.T, subnet int) *kubelet {
 func (k *kubelet) documentedReleases(heading string) (releases []manifests) {
 	script := "kubectl() { :; }; helm() { echo \"$@\"; }\n" + shellBlocks(k.T, "docs/operate/kubernetes.md", heading)[0]
 	for line := range strings.Lines(mustOutput(k.T, exec.Command("sh", "-ec", script))) {
-		args := strings.Fields(strings.Replace(line, "--reuse-values", "", 1))[1:]
+		args := strings.Fields(strings.Replace(line, "--reuse-values", "--set=api.tlsSecret=meridian-tls", 1))[1:]
 		releases = append(releases, renderChart(k.T, append(args, "--set=dns.containerPort="+k.dnsPort+",api.port="+k.apiPort)...))
 	}
 	return releases
@@ -189,7 +199,8 @@ func (k *kubelet) install(release manifests, name string) {
 
 // command prepares the binary to run with a pod's files and environment.
 func (k *kubelet) command(p *pod, args ...string) *exec.Cmd {
-	local := strings.NewReplacer("/var/lib/meridian", p.DataDir, "/etc/meridian", k.Dir, " :", " "+p.ip+":", "$(POD_NAME)", p.Name).Replace
+	local := strings.NewReplacer("/var/lib/meridian", p.DataDir, "/etc/meridian", k.Dir, " :", " "+p.ip+":", "$(POD_NAME)", p.Name,
+		"/etc/tls/tls.crt", k.cert, "/etc/tls/tls.key", k.key).Replace
 	config := p.Name + ".yaml"
 	if p.Cmd == nil {
 		k.Must(os.WriteFile(filepath.Join(k.Dir, config), []byte(local(p.release["ConfigMap/"+p.owner].Data[config])), 0o600))
@@ -282,7 +293,7 @@ func (k *kubelet) exec(p *pod, line, want string, count int) {
 
 // probe makes a liveness or readiness probe.
 func (k *kubelet) probe(p *pod, path string) error {
-	res, err := k.Client.Get("http://" + p.APIAddr + path)
+	res, err := k.Client.Get(strings.ToLower(p.container.Readiness.Get.Scheme) + "://" + p.APIAddr + path)
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ func TestChartRenders(t *testing.T) {
 		values, set, object string
 		nodes, founders     int
 	}{
-		{"values", "image.tag=20260101", "Secret/meridian-token", 3, 1},
+		{"values", "image.tag=20260101,api.insecure=true", "Secret/meridian-token", 3, 1},
 		{"examples/single", "region=no", "NetworkPolicy/meridian", 1, 1},
 		{"examples/production", "serviceMonitor.labels.release=x", "ServiceMonitor/meridian", 5, 1},
 		{"examples/three-clusters", "cluster.expose[0].address=eu.example.net:7300", "Service/meridian-0", 1, 0},
@@ -75,7 +75,9 @@ func TestChartFollowsTLSSettings(t *testing.T) {
 	}{
 		{acme, true, []string{"scheme: https", `serverName: "metrics.example.com"`}},
 		{"config.api.tls.cert=/c,config.api.tls.key=/k", true, nil},
-		{acme + ",config.acme.for={dns},config.dns.tls.listen={:8853}", false, []string{"port: 853,", "{port: 8853,", "containerPort: 8853"}},
+		{"api.tlsSecret=t,api.insecure=true,serviceMonitor.enabled=true", true, []string{"scheme: https", `secretName: "t"`}},
+		{"config.api.insecure=true", false, nil},
+		{acme + ",api.insecure=true,config.acme.for={dns},config.dns.tls.listen={:8853}", false, []string{"port: 853,", "{port: 8853,", "containerPort: 8853"}},
 	} {
 		out, err := helm(t, "template", "meridian", chartDir, kubeVersion, "--set", c.set).CombinedOutput()
 		text := string(out)
@@ -99,12 +101,24 @@ func TestChartRefusesMistakes(t *testing.T) {
 		"cluster.expose[0].address=a:1": "add it to cluster.peers",
 		"replicas=1,cluster.peers={a:1},cluster.expose[0].address=a:1": "needs tokenSecret",
 
+		"api.insecure=false": "api.tlsSecret to the name of a kubernetes.io/tls Secret, or set config.acme. For plain HTTP",
+
+		"config.probing.alow={10.0.0.0/8}":   "alow",
+		"config.probing.allow={10.0.0.0}":    "allow",
+		"config.metrics.requireToken=yes":    "requireToken",
+		"config.logFormat=xml":               "logFormat",
+		"config.cluster.grace=10sec":         "grace",
+		"config.dns.tls.listen={8853}":       "listen",
+		"config.probing.resolvers={dns:53}":  "resolvers",
+		"config.dns.udpSize=4096":            "udpSize",
+		"config.acme.names={ns.example.com}": "agreeTerms",
+
 		"edge=true":                     "list its voters",
 		"edge=true,cluster.peers={a:1}": "one address per replica",
 		"edge=true,cluster.peers={a:1},cluster.expose[0].address=a:1":                                             "remove it from cluster.peers",
 		"edge=true,replicas=1,tokenSecret=t,cluster.peers={a:1},cluster.expose[0].address=b:1,recover=meridian-0": "an edge has no vote",
 	} {
-		out, err := helm(t, "template", "meridian", chartDir, kubeVersion, "--set", set).CombinedOutput()
+		out, err := helm(t, "template", "meridian", chartDir, kubeVersion, plainHTTP, "--set", set).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), want) {
 			t.Errorf("--set %s: %v, want %q in:\n%.500s", set, err, want, out)
 		}
@@ -112,8 +126,13 @@ func TestChartRefusesMistakes(t *testing.T) {
 }
 
 func TestChartNeedsKubernetes126(t *testing.T) {
-	mustOutput(t, helm(t, "template", "meridian", chartDir, "--kube-version=1.26.0-eks-1"))
-	if out, err := helm(t, "template", "meridian", chartDir, "--kube-version=1.25.16").CombinedOutput(); err == nil || !strings.Contains(string(out), "kubeVersion") {
+	for version, want := range map[string]string{"1.26.0-eks-1": "meridian, sleep, 15s]", "1.29.9": "meridian, sleep, 15s]", "1.30.0": "sleep: {seconds: 15}"} {
+		if out := mustOutput(t, helm(t, "template", "meridian", chartDir, plainHTTP, "--kube-version="+version)); !strings.Contains(out, want) {
+			t.Errorf("Kubernetes %s: the pods have no preStop hook with %q", version, want)
+		}
+	}
+
+	if out, err := helm(t, "template", "meridian", chartDir, plainHTTP, "--kube-version=1.25.16").CombinedOutput(); err == nil || !strings.Contains(string(out), "kubeVersion") {
 		t.Errorf("Kubernetes 1.25: %v, want a refusal in:\n%.500s", err, out)
 	}
 }
@@ -255,15 +274,15 @@ func TestChartKeepsLastGoodSettings(t *testing.T) {
 	t.Parallel()
 	k := newKubelet(t, 75)
 	upgrade := func(set string) manifests {
-		return renderChart(t, "meridian", chartDir, "--set=tokenSecret=token,dns.containerPort="+k.dnsPort+",api.port="+k.apiPort, "--set="+set)
+		return renderChart(t, "meridian", chartDir, plainHTTP, "--set=tokenSecret=token,dns.containerPort="+k.dnsPort+",api.port="+k.apiPort, "--set="+set)
 	}
 
 	k.install(upgrade("region=us-east"), "meridian")
 	k.boot()
 
 	for set, cause := range map[string]string{
-		"config.probing.alow={10.0.0.0/8}": `unknown key "alow"`,
-		"config.cluster.grace=1ms":         "the grace period",
+		"config.probing.allow={10.0.0.1/8}": "has host bits set",
+		"config.cluster.grace=1ms":          "the grace period",
 	} {
 		t.Log("all containers restart with", set)
 		k.evict()

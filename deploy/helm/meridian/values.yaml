@@ -15,7 +15,6 @@ edge: false
 region: ""
 logLevel: info
 # Further node.yaml settings (docs/reference/node.md), such as {logFormat: json, probing: {allow: [10.0.0.0/8]}}.
-# A pod that cannot start with them keeps its last good settings, so run `meridian cluster check` after a change.
 config: {}
 
 # A Secret whose key "token" is the first admin token, which pods also join with. If unset, the chart generates one.
@@ -33,11 +32,13 @@ dns:
     loadBalancerClass: ""
     ipFamilyPolicy: ""
 
+# Choose HTTPS, with tlsSecret or config.acme, or plain HTTP, with insecure. The chart does not render until you have.
 api:
   port: 8080
   # A kubernetes.io/tls Secret that is valid for NAME-api.NAMESPACE.svc. The ServiceMonitor needs its CA in ca.crt.
-  # Without this or config.acme, the API uses plain HTTP.
   tlsSecret: ""
+  # Allows plain HTTP if there is no certificate. Tokens then cross the pod network in cleartext, unless a mesh encrypts it.
+  insecure: false
 
 cluster:
   port: 7300

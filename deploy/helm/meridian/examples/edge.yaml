@@ -3,5 +3,6 @@
 edge: true
 replicas: 1
 tokenSecret: meridian-token
+api: {tlsSecret: meridian-tls}
 cluster:
   peers: ["us.example.net:7300", "eu.example.net:7300", "ap.example.net:7300"]

@@ -2,6 +2,12 @@
 {{- $name := include "meridian.name" . }}
 {{- $cluster := .Values.cluster }}
 {{- $own := list }}
+{{- if not (or (include "meridian.https" .) .Values.api.insecure (.Values.config.api).insecure) }}
+  {{- fail (print "choose how the API is served. "
+    "For HTTPS, set api.tlsSecret to the name of a kubernetes.io/tls Secret, or set config.acme. "
+    "For plain HTTP, which sends tokens in cleartext, set api.insecure=true. "
+    "A release that has used plain HTTP so far stays as it is with --set api.insecure=true") }}
+{{- end }}
 {{- if and .Values.edge (not $cluster.peers) }}{{ fail "edges join an existing cluster; list its voters in cluster.peers" }}{{ end }}
 {{- if or $cluster.peers $cluster.expose }}
   {{- range $cluster.expose }}

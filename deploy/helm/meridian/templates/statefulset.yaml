@@ -78,12 +78,14 @@ spec:
             httpGet: {path: /healthz, port: api, scheme: {{ $scheme }}}
             timeoutSeconds: 5
             failureThreshold: 6
-          {{- if semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version }}
           # Keep answering until the load balancer has stopped sending queries.
           lifecycle:
             preStop:
+              {{- if semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version }}
               sleep: {seconds: 15}
-          {{- end }}
+              {{- else }}
+              exec: {command: [/usr/local/bin/meridian, sleep, 15s]}
+              {{- end }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/meridian}
             - {name: config, mountPath: /etc/meridian, readOnly: true}

@@ -19,13 +19,13 @@ import (
 type Proxy struct {
 	// URL is the proxy's address, as `http://HOST:PORT` or `https://HOST:PORT`. For a login, put `USER:PASSWORD@` before
 	// the host, with special characters percent-encoded, and let only the node's user read this file. Required.
-	URL string `json:"url"`
+	URL string `json:"url" form:"origin"`
 	// Direct lists the hosts to reach without the proxy. A domain includes its subdomains. An address or network matches
 	// only URLs that have an address instead of a name.
-	Direct []string `json:"direct,omitempty"`
+	Direct []string `json:"direct,omitempty" form:"word"`
 	// Unchecked lists the domains of HTTPS receivers that the node need not resolve, for networks where only the proxy
 	// can. Their addresses are not checked against `notifications.allow`, so list only domains that you trust.
-	Unchecked []string `json:"unchecked,omitempty"`
+	Unchecked []string `json:"unchecked,omitempty" form:"domain"`
 }
 
 // domain matches a hostname, which may begin with a dot as in NO_PROXY.

@@ -32,18 +32,18 @@ const maxNames = 100
 // Config is the "acme" section of node.yaml.
 type Config struct {
 	// Names lists up to 100 names for the certificate, in zones that the cluster serves. Required.
-	Names []string `json:"names"`
+	Names []string `json:"names" form:"domain"`
 	// AgreeTerms accepts the certificate authority's terms of service, and must be `true`. Required.
-	AgreeTerms bool `json:"agreeTerms"`
+	AgreeTerms bool `json:"agreeTerms" enum:"true"`
 	// Email is the account's contact address.
-	Email string `json:"email,omitempty"`
+	Email string `json:"email,omitempty" form:"email"`
 	// Directory is the ACME server's URL. Without it, the node uses Let's Encrypt.
-	Directory string `json:"directory,omitempty"`
+	Directory string `json:"directory,omitempty" form:"https"`
 	// CA is a PEM file that verifies the ACME server. Without it, the node trusts the system's root certificates.
 	CA string `json:"ca,omitempty"`
 	// For lists the listeners that use the certificate: `api`, `dns` or, without this key, both. A listener that has
 	// its own `cert` and `key` keeps using those files.
-	For []string `json:"for,omitempty"`
+	For []string `json:"for,omitempty" enum:"api,dns"`
 	EAB *EAB     `json:"eab,omitempty"`
 }
 

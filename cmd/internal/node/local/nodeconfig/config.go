@@ -29,12 +29,15 @@ import (
 //
 // `make docs` builds the manual's reference from the comments on the fields of this struct and of its sections, so
 // they are written for operators. A comment may end in "Required." or in "Default" and a value.
+//
+// It also builds the Helm chart's schema of config. The tags form and enum tell it which texts are valid, and a comment
+// such as "1 to 20" which numbers are.
 type Config struct {
 	// Node is the node's [name](/docs/change/configuration#syntax), which must be unique in the cluster. Required.
-	Node string `json:"node"`
+	Node string `json:"node" form:"name"`
 	// Role is `node`, or `agent` for a [member that only probes](/docs/operate/nodes#add-an-agent), and runs no DNS, API or
 	// Raft. Default `node`.
-	Role string `json:"role,omitempty"`
+	Role string `json:"role,omitempty" enum:"node,agent"`
 	// Witness makes a node a [witness](/docs/operate/nodes#add-a-witness), which votes and probes, but serves no DNS.
 	Witness bool `json:"witness,omitempty"`
 	// Edge makes a node join as an [edge](/docs/operate/edges), which serves DNS, but has no vote. It does not change a
@@ -42,10 +45,10 @@ type Config struct {
 	Edge bool `json:"edge,omitempty"`
 	// Region is the region from which the node probes, as named in the configuration. A monitor's `vantages` and
 	// `quorum` refer to it.
-	Region string `json:"region,omitempty"`
+	Region string `json:"region,omitempty" form:"name"`
 	// LogFormat is `text`, or `json` for a [log](/docs/operate/monitoring#ship-the-log) with one JSON object on each line.
 	// Without it, the log is text.
-	LogFormat string `json:"logFormat,omitempty"`
+	LogFormat string `json:"logFormat,omitempty" enum:"text,json"`
 	// DataDir is the [data directory](/docs/reference/formats#the-data-directory). Required.
 	DataDir string  `json:"dataDir"`
 	DNS     DNS     `json:"dns"`
@@ -85,15 +88,15 @@ type API struct {
 	// Listen is the address of the API and the web UI. Unless it is on loopback, it needs `api.tls`, `acme` or
 	// `api.insecure`. An agent listens only if this is set, and serves only `/healthz`, `/readyz` and `/metrics`,
 	// without a token. Default `127.0.0.1:8080`.
-	Listen string `json:"listen"`
+	Listen string `json:"listen" form:"hostPort"`
 	TLS    *TLS   `json:"tls,omitempty"` // serve HTTPS
 	// URL is where people reach the web UI, such as `https://gtm.example.com`, for the links in pages. Without it, a node
 	// that serves HTTPS uses an address or name in its certificate, unless it listens on loopback or has `api.trustedProxies`.
-	URL string `json:"url,omitempty"`
+	URL string `json:"url,omitempty" form:"origin"`
 	// Insecure allows plain HTTP on an address other than loopback, for example behind a proxy that terminates TLS.
 	Insecure bool `json:"insecure,omitempty"`
 	// Loopback is a second address, on loopback, that serves plain HTTP even if `api.listen` has TLS.
-	Loopback string `json:"loopback,omitempty"`
+	Loopback string `json:"loopback,omitempty" form:"hostPort"`
 	// TrustedProxies lists the networks of [reverse proxies](/docs/operate/access#local-requests). Their `X-Forwarded-For`
 	// header identifies the client, and their requests never count as local. Without it, the node guesses that a
 	// loopback request came through a proxy from a `Forwarded`, `Via`, `X-Real-IP` or `X-Forwarded-*` header, a
@@ -113,15 +116,15 @@ type TLS struct {
 type Cluster struct {
 	// Listen is the address of the cluster port, on which members talk to each other with mutual TLS 1.3. Default
 	// `0.0.0.0:7300`.
-	Listen string `json:"listen"`
+	Listen string `json:"listen" form:"hostPort"`
 	// Advertise is the address or hostname, with a port, that the other members dial. It cannot be `0.0.0.0`. Without
 	// it, they dial `cluster.listen`.
-	Advertise string `json:"advertise,omitempty"`
+	Advertise string `json:"advertise,omitempty" form:"hostPort"`
 	// Bootstrap creates a cluster of one node, if the data directory is empty.
 	Bootstrap bool `json:"bootstrap,omitempty"`
 	// Join lists the cluster addresses of nodes to join. If those nodes already belong to a cluster, this node joins
 	// it, even if `cluster.bootstrap` is set.
-	Join []string `json:"join,omitempty"`
+	Join []string `json:"join,omitempty" form:"hostPort"`
 	// Grace is how long the node must be behind the cluster before it decides the health of endpoints by itself, in
 	// [island mode](/docs/traffic/health#island-mode), and how long it may miss changes that it knows of before it
 	// [withholds its answers](/docs/operate/troubleshooting#a-node-withholds-its-answers): 1s to 1h. Default `10s`.
@@ -159,14 +162,14 @@ type Probing struct {
 	// network, each as `ADDRESS:PORT` or `tcp://ADDRESS:PORT`. While none responds, and no node or endpoint in another region does either,
 	// the node does not vote on health. Without it, replies from the node's own region count too. If all are silent in a
 	// cluster of one node, it keeps its answers and raises a critical alarm.
-	Reference []string `json:"reference,omitempty"`
+	Reference []string `json:"reference,omitempty" form:"reference"`
 	// Exec maps the program names that [exec monitors](/docs/traffic/monitors#run-a-script-exec) use to absolute paths. No other programs
 	// may run.
-	Exec map[string]string `json:"exec,omitempty"`
+	Exec map[string]string `json:"exec,omitempty" form:"path"`
 	// Resolvers lists the resolvers for endpoints' hostnames, monitors' hosts and parent zones, each as `IP:PORT`. Without
 	// it, the node uses the system's. Connections to other members and to receivers always use those in
 	// `/etc/resolv.conf`.
-	Resolvers []string `json:"resolvers,omitempty"`
+	Resolvers []string `json:"resolvers,omitempty" form:"ipPort"`
 	// Budget is the most probes per second that the node is assigned: up to 1,000,000, or 0 for no limit. The node
 	// exceeds it if no member has room for an endpoint, or to stand in for a lost region. Default `0`.
 	Budget int `json:"budget,omitempty"`

@@ -20,7 +20,7 @@ const (
 type Config struct {
 	// Address is the collector's address, as `unix:/ABSOLUTE/PATH` or `tcp://HOST:PORT`. The node's user needs write
 	// access to a Unix socket. Required.
-	Address string `json:"address"`
+	Address string `json:"address" form:"collector"`
 	// Every sends one in this many queries: 1 to 1,000,000. Default `100`.
 	Every *int `json:"every,omitempty"`
 	// Insecure allows a TCP collector that is not on loopback. Samples are not encrypted, and contain the full
