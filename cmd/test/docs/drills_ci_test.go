@@ -49,15 +49,15 @@ func TestDrillsFromCI(t *testing.T) {
 		return string(out)
 	}
 	for _, want := range []struct {
-		plan         string
-		code         int
-		script, cli  string
-		junitFailure string
+		plan           string
+		code, waitCode int
+		script, cli    string
+		junitFailure   string
 	}{
-		{"weekly", 0, `Target: met. Recovery time: \d+(\.\d)?s\.`, `Recovery target met: .*\n(.*\n)*Traffic after cached answers expired was not measured`, ""},
-		{"tight", 2, `Target: missed. Recovery time: \d+(\.\d)?s\.`, "Recovery target missed", "new connections moved in"},
-		{"unmeasured", 2, "Target: not-measured", "was not measured", "the recovery time was not measured"},
-		{"blocked", 1, `ended as \w+: \w`, "blocked-window", "the drill did not complete"},
+		{"weekly", 0, 0, `Target: met. Recovery time: \d+(\.\d)?s\.`, `Recovery target met: .*\n(.*\n)*Traffic after cached answers expired was not measured`, ""},
+		{"tight", 2, 2, `Target: missed. Recovery time: \d+(\.\d)?s\.`, "Recovery target missed", "new connections moved in"},
+		{"unmeasured", 2, 0, "Target: not-measured", "was not measured", "the recovery time was not measured"},
+		{"blocked", 1, 1, `ended as \w+: \w`, "blocked-window", "the drill did not complete"},
 	} {
 		id := regexp.MustCompile(`Started drill (d\d+)`).FindStringSubmatch(run("sh drill.sh "+want.plan, want.code, want.script))[1]
 		junit := run("cat drill.xml", 0, `<testcase name="recovery target"`)
@@ -66,7 +66,7 @@ func TestDrillsFromCI(t *testing.T) {
 		}
 		run("meridian drill report "+id+" --as junit | cmp - drill.xml", 0, "")
 		run("meridian drill show "+id+" --fail-on-missed-target", want.code, want.cli)
-		run("meridian drill show "+id+" --wait", want.code%2, "") // a missed target alone is no error
+		run("meridian drill show "+id+" --wait", want.waitCode, want.cli)
 
 		var r api.Drill
 		c.Must(c.CallAPI(0, http.MethodGet, "/drills/"+id, "", nil, &r))

@@ -76,7 +76,8 @@ and the operator role without scopes.
 The run ends any drill, and starts beside existing drains. The plan's approvals and the
 safety rules apply. Its other conditions only warn.
 
---wait follows the run, and exits with 1 if it pauses or is aborted. Ctrl-C only stops watching.`,
+--wait follows the run. It exits with 1 if the run pauses or is aborted, and with 2 if a service
+that the plan covers is then still down, or gives errors. Ctrl-C only stops watching.`,
 		Example: "  meridian failover start leave-us --dry-run\n  meridian failover start leave-us --reason \"us-east is down\" --wait",
 		Args:    cmdutil.ExactlyOneArg("PLAN", "a plan's name from meridian failover plans"),
 

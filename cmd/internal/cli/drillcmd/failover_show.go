@@ -3,9 +3,11 @@ package drillcmd
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -15,6 +17,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/writes/drill"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -127,7 +130,8 @@ func showFailover(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Conn
 		printApprovalOutlook(ctx, out, conn, r)
 	}
 
-	printClients(ctx, out, conn, r)
+	status, _ := fetchStatus(ctx, conn, nil) // its headline says if it is missing
+	printClients(out, r, &status)
 	printNext(out, r)
 	return nil
 }
@@ -147,15 +151,19 @@ func printApprovalOutlook(ctx context.Context, out io.Writer, conn *cmdutil.Conn
 	fmt.Fprintln(out)
 }
 
-// printClients prints what clients get now, as the node assesses it. For a run that is done, it first says so, because that
-// is good news only if the services work.
-func printClients(ctx context.Context, out io.Writer, conn *cmdutil.Connection, r api.Drill) {
-	status, _, err := cmdutil.Decode[api.StatusReport](cmdutil.ReadResponse(conn.GetStatus(ctx, nil)))
+// fetchStatus returns the node's status. If that fails, it also returns one whose headline says so.
+func fetchStatus(ctx context.Context, conn *cmdutil.Connection, params *api.GetStatusParams) (api.StatusReport, error) {
+	status, _, err := cmdutil.Decode[api.StatusReport](cmdutil.ReadResponse(conn.GetStatus(ctx, params)))
 	if err != nil {
 		status.Headline = "not measured, because the status could not be read"
 	}
+	return status, err
+}
 
-	trouble := serviceTrouble(&status)
+// printClients prints what clients get now, as the node assesses it. For a run that is done, it first says so, because that
+// is good news only if the services work.
+func printClients(out io.Writer, r api.Drill, status *api.StatusReport) {
+	trouble := serviceTrouble(status)
 	switch {
 	case r.Phase != api.DrillPhaseDone:
 	case trouble == "":
@@ -218,8 +226,8 @@ func printNext(out io.Writer, r api.Drill) {
 	}
 }
 
-// followFailover prints a real run's timeline as it grows. It returns nil once the run is done, and an error if it pauses
-// or is aborted. It outlasts the loss of a node, which is likely on such a day.
+// followFailover prints a real run's timeline as it grows. It returns the result of printFailoverEnd once the run ends or
+// pauses. It outlasts the loss of a node, which is likely on such a day.
 func followFailover(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, id string) error {
 	ctx, out := cmd.Context(), g.ProgressOutput(cmd)
 	shown := map[string]bool{}
@@ -286,15 +294,61 @@ func failoverEventText(r api.Drill, n api.DrillNote) string {
 	return drill.NoteText(n.Text)
 }
 
-// printFailoverEnd prints the result of a run that has ended or paused, and returns an error unless it is done.
+// printFailoverEnd prints the result of a run that has ended or paused. It returns an error unless the run is done, and
+// cmdutil.ErrFound if a service that its plan covers still fails.
 func printFailoverEnd(ctx context.Context, out io.Writer, conn *cmdutil.Connection, r api.Drill) error {
+	status, err := fetchStatus(ctx, conn, &api.GetStatusParams{ByService: true})
+
 	fmt.Fprintln(out)
 	printBypasses(out, r)
-	printClients(ctx, out, conn, r)
+	printClients(out, r, &status)
 	printNext(out, r)
 
 	if r.Phase != api.DrillPhaseDone {
 		return fmt.Errorf("failover %s has not completed: %s", r.Id, cmp.Or(r.Problem, "it is paused"))
 	}
+
+	var failing []string
+	if err == nil {
+		failing, err = failingServices(ctx, conn, &r.Plan, status.ByService)
+	}
+	if err != nil {
+		return fmt.Errorf("failover %s has run its steps, but whether its services work is not known; see meridian status: %w", r.Id, err)
+	}
+	if len(failing) > 0 {
+		fmt.Fprintf(out, "Still failing, of the services that the plan covers: %s\n", cmdutil.ShortList(failing))
+		return cmdutil.ErrFound
+	}
 	return nil
+}
+
+// failingServices returns the services of a plan that are down or give errors, given the states of all. A plan without
+// targets may be about any service.
+func failingServices(ctx context.Context, conn *cmdutil.Connection, plan *api.DrillPlan, states map[string]string) ([]string, error) {
+	works := func(id string) bool {
+		return states[id] != string(assess.StateDown) && states[id] != string(assess.StateDegraded)
+	}
+	failing := slices.DeleteFunc(slices.Sorted(maps.Keys(states)), works)
+	if len(failing) == 0 {
+		return nil, nil
+	}
+
+	var stored policy.DrillPlan
+	text, _ := json.Marshal(plan) // it has just been decoded
+	if err := json.Unmarshal(text, &stored); err != nil || len(stored.Targets()) == 0 {
+		return failing, err
+	}
+
+	cfg, err := conn.Config(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	s := policy.NewState()
+	for _, kind := range policy.ObjectKinds {
+		for name, object := range kind.In(&cfg) {
+			kind.Set(s, name, object, 0)
+		}
+	}
+	return slices.DeleteFunc(drill.AffectedServices(s, &stored), works), nil
 }

@@ -25,8 +25,8 @@ type drillFollower struct {
 }
 
 func (f *drillFollower) addFlags(c *cobra.Command) {
-	c.Flags().BoolVar(&f.wait, "wait", false, "follow the drill until it ends")
-	c.Flags().BoolVar(&f.failOnMiss, "fail-on-missed-target", false, "wait, and exit with 2 unless the plan's rto was met")
+	c.Flags().BoolVar(&f.wait, "wait", false, "follow the drill until it ends, and exit with 2 if it misses the plan's rto")
+	c.Flags().BoolVar(&f.failOnMiss, "fail-on-missed-target", false, "like --wait, but also insist on an rto and a measured recovery time")
 }
 
 func (f *drillFollower) enabled() bool { return f.wait || f.failOnMiss }
@@ -61,7 +61,7 @@ func checkHasTarget(plan *api.DrillPlan, practice bool) error {
 }
 
 // run follows a run until it ends, and prints its result. It returns an error if the run fails or is aborted, and
-// cmdutil.ErrFound if it had to meet its target and did not.
+// cmdutil.ErrFound if it missed its target, or had to show that it met it and did not.
 func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *cmdutil.Connection, id string) error {
 	ctx := cmd.Context()
 	r, err := followTimeline(ctx, out, cmd.ErrOrStderr(), conn, id)
@@ -93,20 +93,21 @@ func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *cmdutil.Con
 	switch {
 	case err == nil:
 		printConclusion(out, &report)
-	case f.failOnMiss && !r.Practice:
+	case !r.Practice && (f.failOnMiss || r.Plan.Rto != ""):
 		return fmt.Errorf("drill %s is done, but its report could not be read: %w", id, err)
 	default:
 		printBypasses(out, r)
 		fmt.Fprintf(out, "Drill %s is done, but its report could not be read: %v\n", id, err)
 	}
 
-	if !f.failOnMiss {
-		return nil
+	if f.failOnMiss {
+		if err := checkHasTarget(&r.Plan, r.Practice); err != nil {
+			return err
+		}
 	}
-	if err := checkHasTarget(&r.Plan, r.Practice); err != nil {
-		return err
-	}
-	if drill.TargetResult(storedReport(&report)) != drill.TargetMet {
+
+	result := drill.TargetResult(storedReport(&report))
+	if (result == drill.TargetMissed && !r.Practice) || (result != drill.TargetMet && f.failOnMiss) {
 		return cmdutil.ErrFound
 	}
 	return nil

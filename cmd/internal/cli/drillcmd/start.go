@@ -149,13 +149,11 @@ timed out, and the drill measures how long new connections would have failed.
 
 --practice runs the checks and shows when each step would happen, without moving traffic.
 
---wait follows the drill and exits with 1 if it fails or is aborted. Ctrl-C only stops
-watching. To stop the drill, run meridian drill abort.
-
---fail-on-missed-target waits too, and exits with 2 if the drill completes but its recovery
-time is over the plan's rto, or could not be measured. Use it in a CI job.`,
+--wait follows the drill. It exits with 1 if the drill fails or is aborted, and with 2 if its
+recovery time is over the plan's rto. Ctrl-C only stops watching. To stop the drill, run
+meridian drill abort.`,
 		Example: "  meridian drill start --outage region/us-east --rto 1m --wait\n" +
-			"  meridian drill start weekly --reason \"game day\" --wait\n  meridian drill start weekly --practice\n  meridian drill start weekly --fail-on-missed-target",
+			"  meridian drill start weekly --reason \"game day\" --wait\n  meridian drill start weekly --practice",
 		Args: planOrOutage(&start), ValidArgsFunction: cmdutil.CompleteArgs(g, drillPlanNames),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			conn, err := g.Connect()
