@@ -101,7 +101,7 @@ func (e *serviceEdit) run(cmd *cobra.Command, g *cmdutil.GlobalFlags) (err error
 		}
 	}
 
-	if !e.draft && (e.deletes || (len(e.shown.Warnings) > 0 && cmdutil.IsTerminal(cmd.InOrStdin()))) {
+	if !e.draft && (e.deletes || len(e.shown.Warnings) > 0) {
 		if err := cmdutil.Confirm(cmd, e.yes, "The change: "+e.shown.Summary+"."); err != nil {
 			return err
 		}

@@ -93,15 +93,11 @@ func (a *revertAction) command(g *cmdutil.GlobalFlags, c *cobra.Command) *cobra.
 	return c
 }
 
-// confirm asks before objects are deleted, and on a terminal also before the endpoints of an owner are changed.
+// confirm asks before objects are deleted, protection is lost, or the endpoints of an owner are changed.
 func (a *revertAction) confirm(cmd *cobra.Command, plan api.ConfigResult) error {
 	var question strings.Builder
-	if cmdutil.IsTerminal(cmd.InOrStdin()) || cmdutil.DeletionSummary(plan) != "" {
-		question.WriteString(cmdutil.ProtectionWarnings(plan))
-	}
-	if cmdutil.IsTerminal(cmd.InOrStdin()) {
-		cmdutil.PrintWarnings(&question, cmdutil.WarningsWithCode(message.OwnedChanged, plan))
-	}
+	question.WriteString(cmdutil.ProtectionWarnings(plan))
+	cmdutil.PrintWarnings(&question, cmdutil.WarningsWithCode(message.OwnedChanged, plan))
 	if impact := cmdutil.DeletionSummary(plan); impact != "" {
 		question.WriteString("This deletes " + impact + ".")
 	}

@@ -43,7 +43,7 @@ number of edges can be down. It too holds all of the data and keys. To convert a
 it, empty its data directory, and join again under the same name.
 
 The node with the least memory limits what the whole cluster can hold, even if it is a witness
-or an edge. If this machine has too little, the command warns, and on a terminal it asks.
+or an edge. If this machine has too little, the command asks you to confirm.
 
 It asks for the token that init printed, or reads it from standard input or --token-file.
 The token holds the address of the node that printed it, and its values of --allow and
@@ -233,11 +233,11 @@ func (m *machine) useToken(token *joinToken) error {
 	return nil
 }
 
-// confirmSmall warns that this machine has too little memory for the cluster. On a terminal, it returns an error unless
-// the user agrees.
+// confirmSmall warns that this machine has too little memory for the cluster. It returns an error unless the user
+// agrees.
 func (m *machine) confirmSmall(ctx context.Context, figures string) error {
 	warning := "warning: the node with the least memory limits the whole cluster. With this one, " + figures + "."
-	if m.yes || m.terminal() == nil {
+	if m.yes {
 		m.say("%s", warning)
 		return nil
 	}

@@ -3,6 +3,7 @@ package setup
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
 	"os"
@@ -10,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/internal/host"
@@ -180,5 +183,18 @@ func TestRefusalsChangeNothing(t *testing.T) {
 				t.Errorf("it left the data %v and the configuration %q", data, config)
 			}
 		})
+	}
+}
+
+func TestSmallMachineNeedsConsent(t *testing.T) {
+	cmd := new(cobra.Command)
+	cmd.SetIn(strings.NewReader("y\n"))
+	cmd.SetErr(io.Discard)
+
+	for _, yes := range []bool{false, true} {
+		m := &machine{cmd: cmd, yes: yes}
+		if err := m.confirmSmall(t.Context(), "little room is left"); (err == nil) != yes {
+			t.Errorf("without a terminal, and with yes = %t: error %v", yes, err)
+		}
 	}
 }

@@ -90,6 +90,9 @@ func TestE2EEdges(t *testing.T) {
 		t.Errorf("the confirmed edge answers %v before it has caught up", got)
 	}
 
+	if out, err := run("recover", "--config", voter.ConfigFile); err == nil || !strings.Contains(out, "pass --yes") {
+		t.Fatalf("meridian recover without a terminal: error %v, want it to need --yes:\n%s", err, out)
+	}
 	if out, err := run("recover", "--yes", "--config", voter.ConfigFile); err != nil || !strings.Contains(out, "rejoin automatically: 2") {
 		t.Fatalf("meridian recover: error %v, want success and two edges:\n%s", err, out)
 	}

@@ -211,7 +211,7 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *c
 
 	out := cmd.OutOrStdout()
 	before, saved, empty := r.backUpCurrentState(cmd, conn, plan)
-	if impact := r.confirmationText(plan, cmdutil.IsTerminal(cmd.InOrStdin())); impact != "" && !empty {
+	if impact := r.confirmationText(plan); impact != "" && !empty {
 		if err := cmdutil.Confirm(cmd, r.yes, cmdutil.ProtectionWarnings(plan)+impact); err != nil {
 			return err
 		}
@@ -266,14 +266,11 @@ func printTodo(out io.Writer, heading string, steps []string) {
 	}
 }
 
-// confirmationText lists what the restore deletes and which controls it brings back. For a terminal, it adds the owned
-// endpoints and nameservers that it rewinds, and that the file may be forged. It returns "" if there is nothing to confirm.
-func (r *restoreJob) confirmationText(plan api.ConfigResult, terminal bool) string {
-	var lines []string
-	if terminal {
-		lines = slices.Concat(cmdutil.WarningsWithCode(message.BackupRetired, plan),
-			cmdutil.WarningsWithCode(message.OwnedChanged, plan), cmdutil.WarningsWithCode(message.NameserverMoved, plan))
-	}
+// confirmationText lists what the restore deletes, which controls it brings back, the owned endpoints and nameservers
+// that it rewinds, and that the file may be forged. It returns "" if there is nothing to confirm.
+func (r *restoreJob) confirmationText(plan api.ConfigResult) string {
+	lines := slices.Concat(cmdutil.WarningsWithCode(message.BackupRetired, plan),
+		cmdutil.WarningsWithCode(message.OwnedChanged, plan), cmdutil.WarningsWithCode(message.NameserverMoved, plan))
 
 	if gone := cmdutil.DeletionSummary(plan); gone != "" {
 		lines = append(lines, "This deletes "+gone+".")

@@ -204,7 +204,7 @@ the zone after the NS TTL and then the zone's largest TTL have passed.`,
 			}
 
 			question := "This turns DNSSEC off for " + args[0] + " once its parent has removed the DS records."
-			if err := cmdutil.Confirm(cmd, yes || moved || w.dryRun.Enabled || !cmdutil.IsTerminal(cmd.InOrStdin()), question); err != nil {
+			if err := cmdutil.Confirm(cmd, yes || moved || w.dryRun.Enabled, question); err != nil {
 				return err
 			}
 
