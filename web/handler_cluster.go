@@ -1,6 +1,7 @@
 package web
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -39,8 +40,8 @@ func (s *server) GetStats(c *gin.Context) {
 	s.writeJSON(c, http.StatusOK, stats)
 }
 
-// PreviewUpgrade responds with the services whose answers UpgradeCluster would change, and the controls whose clients it
-// would move.
+// PreviewUpgrade responds with the services whose answers UpgradeCluster would change, the controls whose clients it
+// would move, and the safety rule that it would add.
 func (s *server) PreviewUpgrade(c *gin.Context) {
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
@@ -61,6 +62,11 @@ func (s *server) PreviewUpgrade(c *gin.Context) {
 	}
 
 	preview := api.UpgradePreview{Level: feature.Latest, Warnings: append([]string{}, warnings...)}
+	if rule, ok := change.MissingKeepNames(s.cfg.Node.State()); ok {
+		preview.Warnings = append(preview.Warnings, fmt.Sprintf("the cluster gets the safety rule %s, which refuses a change that removes over %v of a zone's names; "+
+			"a job that does so on purpose then needs --override %[1]s", rule.Name, rule.MaxRemoved))
+	}
+
 	for _, svc := range services {
 		one := api.UpgradedService{Service: svc.ID}
 		for _, v := range svc.Changes {

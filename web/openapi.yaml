@@ -585,8 +585,9 @@ paths:
         Accepts up to 32 MiB of JSON or YAML, parsed strictly.
         With `dryRun=true`, returns the preview and changes nothing.
         Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
-        So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+        So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add`,
         until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
+        From level 21, so do the cluster's own rule `keep-names`, and the transfers and secondary zones that no document has written.
         Example:
         `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
       parameters:
@@ -4508,7 +4509,7 @@ components:
             - `owner-changed`: the write replaced or removed an owner.
             - `owned-changed`: a document, or a write that names no owner, changed something that has one. The owner may undo that.
             - `owned-kept`: objects or endpoints that the write omits were kept, because they have an owner.
-            - `not-pruned`: a receiver or safety rule that the document omits was kept, because no file has listed it.
+            - `not-pruned`: a receiver, safety rule, transfer or secondary zone that the document omits was kept, because no file has listed it.
             - `pages-lost`, `rule-removed`: the change removes the last receiver of pages, or a safety rule. These come first.
             - `service-empty`: a service has no endpoint, so its clients get empty answers.
             - `names-lost`, `names-reduced`: names stop resolving, or lose an address family or go below a delegation.
@@ -9872,7 +9873,7 @@ components:
       required: [level, warnings]
       properties:
         level: {type: integer, description: The level that would be active.}
-        warnings: {type: array, items: {type: string}, description: One for each share or gradual drain in force whose clients would move.}
+        warnings: {type: array, items: {type: string}, description: 'One for each share or gradual drain in force whose clients would move, and one for a safety rule that the level adds.'}
         services: {type: array, items: {$ref: '#/components/schemas/UpgradedService'}, description: 'The services whose answers would change, now or in a failure, by name.'}
       examples: [{"level": 21, "warnings": [], "services": [{"service": "www.example.com", "changes": [{"text": "the TTL changes from 60 s to 30 s", "keep": "ttl: 60"}]}]}]
     UpgradedService:

@@ -1682,8 +1682,9 @@ type ClientWithResponsesInterface interface {
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 	// With `dryRun=true`, returns the preview and changes nothing.
 	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
-	// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+	// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add`,
 	// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
+	// From level 21, so do the cluster's own rule `keep-names`, and the transfers and secondary zones that no document has written.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 	//
@@ -1697,8 +1698,9 @@ type ClientWithResponsesInterface interface {
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 	// With `dryRun=true`, returns the preview and changes nothing.
 	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
-	// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+	// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add`,
 	// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
+	// From level 21, so do the cluster's own rule `keep-names`, and the transfers and secondary zones that no document has written.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 	//
@@ -18101,8 +18103,9 @@ func (c *ClientWithResponses) GetConfigWithResponse(ctx context.Context, reqEdit
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 // With `dryRun=true`, returns the preview and changes nothing.
 // Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
-// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add`,
 // until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
+// From level 21, so do the cluster's own rule `keep-names`, and the transfers and secondary zones that no document has written.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 //
@@ -18122,8 +18125,9 @@ func (c *ClientWithResponses) PutConfigWithBodyWithResponse(ctx context.Context,
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 // With `dryRun=true`, returns the preview and changes nothing.
 // Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
-// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add`,
 // until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
+// From level 21, so do the cluster's own rule `keep-names`, and the transfers and secondary zones that no document has written.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 //

@@ -1,5 +1,3 @@
-safetyRules:
-  - {name: keep-names, maxRemoved: 20%}
 drillPlans:
   - name: leave-us-east
     title: Leave us-east, and tell the customers

@@ -92,25 +92,6 @@ func decode[T any](res *http.Response, err error) (body T, _ error) {
 	return body, err
 }
 
-// keepNames is the safety rule of a new cluster.
-var keepNames = api.SafetyRule{Name: "keep-names", MaxRemoved: "20%"}
-
-// addKeepNames adds the rule keepNames through a running node, unless one has that name.
-func addKeepNames(ctx context.Context, cfg *node.Config) error {
-	conn, err := adminClient(cfg)
-	if err != nil {
-		return err
-	}
-
-	if _, err := decode[struct{}](conn.GetSafetyRule(ctx, keepNames.Name)); err == nil {
-		return nil
-	}
-
-	createOnly := &api.PutSafetyRuleParams{IfMatch: `"0"`} // which also makes apply --prune keep it
-	_, err = decode[struct{}](conn.PutSafetyRule(ctx, keepNames.Name, createOnly, keepNames))
-	return err
-}
-
 // createJoinToken creates a join token through a running node.
 func createJoinToken(ctx context.Context, cfg *node.Config) (joinToken, error) {
 	conn, err := adminClient(cfg)

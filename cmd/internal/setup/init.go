@@ -25,10 +25,9 @@ func InitCommand() *cobra.Command {
 		Long: `Create a cluster. Run this on one machine, and then meridian join on two others.
 
 It writes node.yaml, starts the node, saves a context so that your other commands need no
-token, schedules daily backups, and adds the safety rule keep-names, which refuses mass
-deletions. It prints a join token, which lasts an hour, and nothing else on standard output.
-A later run, on any node, creates another only with --join-token, or on a terminal if it
-changes no setting.`,
+token, and schedules daily backups. It prints a join token, which lasts an hour, and nothing
+else on standard output. A later run, on any node, creates another only with --join-token,
+or on a terminal if it changes no setting.`,
 		Example: `  sudo meridian init --region us-east
   sudo meridian init --region us-east --public-address 192.0.2.53 --allow 10.0.0.0/8
   sudo meridian init --join-token   # later, on any node, for another join token
@@ -61,11 +60,8 @@ func runInit(m *machine) error {
 	}
 
 	switch {
-	case m.dryRun && m.isMember():
-		m.printPlan("")
 	case m.dryRun:
-		m.printPlan(fmt.Sprintf("---\n# The cluster's configuration\nsafetyRules:\n  - {name: %s, maxRemoved: %s}\n",
-			keepNames.Name, keepNames.MaxRemoved))
+		m.printPlan()
 	case m.isMember():
 		return initAgain(m)
 	default:
@@ -93,7 +89,6 @@ func initCluster(m *machine) error {
 	if err != nil {
 		return err
 	}
-	m.say("Added the safety rule %s, which refuses mass deletions.", keepNames.Name)
 
 	admin, err := node.AdminToken(m.cfg.DataDir)
 	if err != nil {
@@ -121,7 +116,7 @@ func initCluster(m *machine) error {
 	return nil
 }
 
-// bootstrap runs a node in this process until it has created a cluster, the safety rule and a join token.
+// bootstrap runs a node in this process until it has created a cluster and a join token.
 func bootstrap(ctx context.Context, m *machine, cfg node.Config) (token joinToken, err error) {
 	cfg.Cluster.Bootstrap = true
 	cfg.Backup = node.Backup{}                       // its files would belong to root
@@ -141,15 +136,12 @@ func bootstrap(ctx context.Context, m *machine, cfg node.Config) (token joinToke
 		stop()
 	}()
 
-	err = m.await(ctx, func(ctx context.Context) error {
-		if err := n.Ready(); err != nil {
-			return err
+	err = m.await(ctx, func(ctx context.Context) (err error) {
+		if err = n.Ready(); err == nil {
+			token, err = createJoinToken(ctx, &cfg)
 		}
-		return addKeepNames(ctx, &cfg)
+		return err
 	})
-	if err == nil {
-		token, err = createJoinToken(ctx, &cfg)
-	}
 
 	stop()
 	err = cmp.Or(<-ended, err)
@@ -169,12 +161,6 @@ func initAgain(m *machine) error {
 	}
 
 	running, err := m.start(clusterSize{})
-	if m.origin == packaged { // that file created the cluster, which no later run can tell
-		if !running || addKeepNames(m.cmd.Context(), m.cfg) != nil {
-			m.say("warning: the rule against mass deletions was not added. Once the node runs, add this to "+
-				"safetyRules in your configuration: {name: %s, maxRemoved: %s}", keepNames.Name, keepNames.MaxRemoved)
-		}
-	}
 	if err != nil {
 		return err
 	}

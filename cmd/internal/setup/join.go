@@ -92,7 +92,7 @@ func runJoin(m *machine) error {
 		return err
 	}
 	if m.dryRun {
-		m.printPlan("")
+		m.printPlan()
 		return nil
 	}
 

@@ -189,16 +189,15 @@ func (m *machine) completeSettings() error {
 	return err
 }
 
-// printPlan prints the result of a dry run: node.yaml, followed by any further YAML documents. It hides the proxy's
-// password.
-func (m *machine) printPlan(more string) {
+// printPlan prints the result of a dry run: node.yaml, without the proxy's password.
+func (m *machine) printPlan() {
 	text := strings.TrimSpace(m.text)
 	if proxy := m.cfg.Proxy; proxy != nil {
 		u, _ := url.Parse(proxy.URL) // it has been validated
 		text = strings.ReplaceAll(text, proxy.URL, u.Redacted())
 	}
 
-	fmt.Fprintf(m.cmd.OutOrStdout(), "# %s\n%s\n%s", m.file, text, more)
+	fmt.Fprintf(m.cmd.OutOrStdout(), "# %s\n%s\n", m.file, text)
 	m.say("Dry run: nothing was changed.")
 }
 

@@ -64,7 +64,7 @@ func (m *machine) scheduleBackups() error {
 		if generate {
 			m.say("The backups' passphrase would be written to %s.", m.cfg.Backup.PassphraseFile)
 		}
-		m.printPlan("")
+		m.printPlan()
 		return nil
 	}
 

@@ -114,7 +114,7 @@ func TestInitAndJoin(t *testing.T) {
 	ns1.expect("! meridian join -c node.yaml --region moved", "run meridian init")
 
 	// A file from a dry run is used as it is.
-	other.expect("meridian init $NEW --dry-run | sed '/^---/,$d' >mine && test ! -e data && cp mine node.yaml", "")
+	other.expect("meridian init $NEW --dry-run >mine && test ! -e data && cp mine node.yaml", "")
 	other.expect("meridian init -c node.yaml && cmp mine node.yaml", "merjoin_")
 	other.expect("! meridian join -c node.yaml <"+token, "already a node of cluster")
 

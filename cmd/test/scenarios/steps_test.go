@@ -65,6 +65,7 @@ func runScenario(t *testing.T, base, script scenarioScript, udp, leaders bool) {
 	}
 
 	s.apply("", change.RaiseFeature{Level: feature.Latest})
+	s.apply("", change.DeleteObject{Object: "safety-rule/keep-names"}) // a scenario may replace every service
 	s.step("zone zone")
 	s.step("config base.yaml")
 	if s.files["config.yaml"] != "" {

@@ -49,7 +49,6 @@ func TestWhatCommandsMade(t *testing.T) {
 	for _, name := range []string{"a", "b"} {
 		runCLI(c, "notify", "add", "webhook", name, "--url", "https://127.0.0.1:1/"+name, "--no-test")
 	}
-	call(c, http.MethodPut, "/safety-rules/keep-names", `{"name":"keep-names","maxRemoved":"20%"}`)
 
 	s := newStack(t, c)
 	s.write(runCLI(c, "get", "config", "-o", "hcl"))

@@ -59,6 +59,9 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 	if err == nil && !tx.skipReview {
 		err = tx.checkReviewed()
 	}
+	if err == nil && tx.reaches(feature.KeptNames) {
+		tx.addKeepNames()
+	}
 	if err == nil {
 		err = tx.updateSerials(s)
 	}

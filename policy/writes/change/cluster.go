@@ -61,6 +61,9 @@ func (b RaiseFeature) apply(tx *txn) error {
 	if b.Level > tx.Feature {
 		tx.Feature = b.Level
 	}
+	if tx.reaches(feature.SparedZones) {
+		tx.markUnfiledZones(tx.base, policy.NewState())
+	}
 	if tx.base.Feature < feature.JobTokens {
 		tx.recallTokens(tx.base)
 	}

@@ -114,6 +114,9 @@ func (tx *txn) putObjects(kind policy.ObjectKind, b PutConfig, isDocument bool) 
 		}
 
 		if kind.Create(tx.State, n, v, tx.nextRevision()) {
+			if !isFile && kind.OwnerOf(v) == nil {
+				tx.spareNewZoneSettings(kind, n)
+			}
 			keep[n] = true
 			changed++
 			continue

@@ -124,7 +124,7 @@ func TestOutdatedLoadCheckDoesNotCount(t *testing.T) {
 
 // Nodes of the last release ignore a LoadCheck, so in a mixed cluster all must.
 func TestLoadCheckNeedsItsLevel(t *testing.T) {
-	newer := loadedCluster(t, feature.Latest)
+	newer := loadedCluster(t, feature.EarlyLoadChecks)
 	c := newer.proposal(drainOfUS)
 
 	cl := loadedCluster(t, feature.EarlyLoadChecks-1)

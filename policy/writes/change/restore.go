@@ -67,6 +67,9 @@ func (b Restore) apply(tx *txn) error {
 	if from.Feature < feature.Grants && tx.Feature >= feature.Grants {
 		grantUsedSecrets(from)
 	}
+	if from.Feature < feature.KeptNames && tx.Feature >= feature.KeptNames {
+		tx.carryKeepNames(from)
+	}
 
 	fresh := NeverConfigured(tx.base)
 	access := b.RestoresAccess(tx.base)

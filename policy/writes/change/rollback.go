@@ -112,6 +112,10 @@ func (b Rollback) apply(tx *txn) error {
 		return err
 	}
 
+	if keepNamesAddedAfter(tx.base, b.Revision) {
+		tx.carryKeepNames(at)
+	}
+
 	tx.isRollback = true
 	before, next := tx.Clone(), tx.nextRevision()
 	configured, err := tx.copyObjects(at, b.Force, next)

@@ -75,6 +75,7 @@ func TestLargeRRsetsAtSecondaries(t *testing.T) {
 
 func TestDroppingASecondaryInTheNSSetWarns(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Latest)
+	cl.accept(deleteKeepNames)
 	revision := cl.accept(replaceRRset("example.com", dnszone.TypeNS, []byte(name("static.example.com")))).Revision
 	mustList(t, "warnings for a hidden secondary", cl.fork().withSecondary(policy.ZoneTransfer{}).accept(DeleteObject{Object: "zone-transfer/all"}).Warnings)
 	cl.withSecondary(policy.ZoneTransfer{Secondaries: []string{"192.0.2.99"}})

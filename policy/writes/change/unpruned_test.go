@@ -114,3 +114,38 @@ func TestRestoreBringsBackWhatPruneKeeps(t *testing.T) {
 	cl.accept(restoreOf(t, startWithPager(t, feature.Unpruned).s, Backup{}))
 	mustList(t, "the survivors", survivors(t, cl), "pager", "keep-names")
 }
+
+func TestPruneSparesZoneSettings(t *testing.T) {
+	const (
+		transfer  = "zoneTransfers: [{name: made, zones: [example.com], allow: [192.0.2.1]}]\n"
+		secondary = "secondaryZones: [{name: made.example, primaries: [192.0.2.1]}]\n"
+		filed     = "zoneTransfers: [{name: filed, zones: [other.example], allow: [192.0.2.1]}]\n" +
+			"secondaryZones: [{name: filed.example, primaries: [192.0.2.1]}]\n"
+	)
+	start := func(level int) *testCluster {
+		cl := startCluster(t).withLevel(level)
+		cl.accept(configOf(t, teamDocument+filed))
+		cl.accept(PutObject{Config: configOf(t, secondary).Config})
+		cl.accept(Batch{Parts: []Part{{Body: PutObject{Config: configOf(t, transfer).Config}}}})
+		return cl
+	}
+	left := func(cl *testCluster) []string {
+		cl.accept(configOf(t, teamDocument))
+		return slices.Concat(keys(cl.s.ZoneTransfers), keys(cl.s.SecondaryZones))
+	}
+
+	mustList(t, "what is left below the level", left(start(feature.SparedZones-1)))
+
+	restored := freshCluster(t)
+	restored.accept(restoreOf(t, start(feature.SparedZones-1).s, Backup{History: true}))
+	for name, cl := range map[string]*testCluster{
+		"made at the level":     start(feature.SparedZones),
+		"made before the level": start(feature.SparedZones - 1).withLevel(feature.SparedZones),
+		"from an older backup":  restored,
+	} {
+		mustList(t, name+": what is left", left(cl), "made", "made.example")
+
+		cl.accept(configOf(t, teamDocument+transfer+secondary))
+		mustList(t, name+": what is left once a file has listed it", left(cl))
+	}
+}

@@ -70,6 +70,7 @@ An edge that is off holds back no upgrade after meridian cluster confirm-stopped
 
 			cmdutil.PrintWarnings(cmd.ErrOrStderr(), preview.Warnings)
 			dryRun.Services = append([]api.UpgradedService{}, preview.Services...)
+			dryRun.Warnings = preview.Warnings
 
 			call := func() (*http.Response, error) { return conn.UpgradeCluster(cmd.Context(), nil) }
 			what := fmt.Sprintf("feature level %d replaces level %d, and nodes can no longer be downgraded", f.Able, f.Level)

@@ -23,6 +23,7 @@ type DryRunner struct {
 	Effects  []api.Effect // set by Validate, for structured output
 
 	Services []api.UpgradedService // of an upgrade, likewise
+	Warnings []string              // likewise
 }
 
 // AddDryRunFlag adds --dry-run to a command and returns the DryRunner that the flag enables.
@@ -98,7 +99,8 @@ func (d *DryRunner) Preview(cmd *cobra.Command, g *GlobalFlags, conn *Connection
 			Effects []api.Effect     `json:"effects,omitzero"`
 
 			Services []api.UpgradedService `json:"services,omitzero"`
-		}{true, sent, impact, d.Effects, d.Services})
+			Warnings []string              `json:"warnings,omitempty"`
+		}{true, sent, impact, d.Effects, d.Services, d.Warnings})
 		return true, cmp.Or(err, refusal)
 	}
 
