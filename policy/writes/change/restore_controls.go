@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
+	"github.com/meridian-gtm/meridian/policy/writes/drill"
 	"github.com/meridian-gtm/meridian/policy/writes/safety"
 )
 
@@ -41,9 +42,11 @@ func (tx *txn) restoreControls(from *policy.State, fresh bool) map[string]string
 		}
 
 		ids[was.ID] = c.ID
-		if tx.isTrial { // the ID depends on the log index, and so is not known yet
+		switch {
+		case fresh && tx.Feature >= feature.RestoredDrains && drill.IsFailoverDrain(from, was.ID): // only a failback ends it
+		case tx.isTrial: // the ID depends on the log index, and so is not known yet
 			tx.outcome.Warn(message.Coded(message.ControlBack, "the backup contained a traffic override, which you may no longer need; %s comes back: lift it if it is over", what))
-		} else {
+		default:
 			tx.outcome.Warn(message.Coded(message.ControlBack, "the backup contained a traffic override, which you may no longer need; %s comes back, as control/%s: lift it if it is over", what, c.ID))
 		}
 

@@ -33,7 +33,9 @@ func TestNewClusterKeepsFailoverDrains(t *testing.T) {
 				old.act(PutControl{Target: "pool/ap", Action: policy.Drain})
 
 				cl := freshCluster(t)
-				cl.acceptChange(Change{Clock: old.s.Clock + 1, Body: restoreOf(t, old.s, Backup{History: history})})
+				out := cl.acceptChange(Change{Clock: old.s.Clock + 1, Body: restoreOf(t, old.s, Backup{History: history})})
+				mustEqual(t, "the drains that it advises to lift", strings.Count(strings.Join(out.Warnings, "\n"), "lift it"), 1)
+
 				marks := strings.Join(failoverMarks(cl.s), ";") + ";"
 				if !strings.Contains(marks, "region/us "+id+" "+phase+";") || !strings.Contains(marks, "pool/ap;") {
 					t.Fatalf("the controls are %s, want region/us as a drain of %s, which is %s, and an ordinary drain of pool/ap", marks, id, phase)

@@ -246,6 +246,8 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *c
 	switch {
 	case empty:
 		cmdutil.PrintNoUndo(out, "the cluster was empty before")
+	case saved && slices.ContainsFunc(plan.Changes, endsControl):
+		cmdutil.PrintUndo(out, "restore", before, "--force", "--controls")
 	case saved:
 		cmdutil.PrintUndo(out, "restore", before, "--force")
 	default:
@@ -255,6 +257,9 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *c
 	printTodo(out, "Left to do", result.Todo)
 	return nil
 }
+
+// endsControl reports whether an edit removes a control, as happens to a drain whose server is deleted.
+func endsControl(e api.Edit) bool { return e.Op == "remove" && strings.HasPrefix(e.Object, "control/") }
 
 // printTodo prints numbered steps under a heading, if there are any.
 func printTodo(out io.Writer, heading string, steps []string) {

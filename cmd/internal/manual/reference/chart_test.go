@@ -11,6 +11,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
+	"github.com/meridian-gtm/meridian/cmd/test/tier"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 )
 
@@ -66,6 +67,7 @@ func configWith(path string, value any) string {
 }
 
 func TestChartSchemaAgreesWithNodes(t *testing.T) {
+	tier.Gate(t)
 	schema, err := jsonschema.NewCompiler().Compile("../../../../" + chartSchema + "#/definitions/node")
 	if err != nil {
 		t.Fatal(err)

@@ -2,9 +2,12 @@ package notify
 
 import (
 	"testing"
+	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/paging"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
 )
 
 func TestInheritedPageEndsWithItsCause(t *testing.T) {
@@ -35,6 +38,22 @@ func TestPresumedPagesAreOnlyResolved(t *testing.T) {
 	s.wait(120)
 	s.set(policy.Up, "us", 0, 3)
 	s.wait(61, "-pool/us0#of-lost", "-pool/us1#of-lost", "-region/us")
+}
+
+func TestPresumedPageAwaitsTheProbes(t *testing.T) {
+	s := newShift(t, 1, notification.Route{Events: []string{"pool"}})
+	s.elect(nil)
+	slow := paging.DefaultTiming
+	slow.Detect = 5 * time.Minute
+	s.sender.pager = paging.New(slow, []string{"no-leader#of-lost\ncritical\n{}", "pool/us0#of-lost\ncritical\n{}"})
+
+	frozen := notification.Notice{Key: alarmKey + alarm.VerdictFrozen.Code, Event: "member", Firing: true, Severity: notification.Critical}
+	s.n.AdoptProblems([]OpenProblem{{Notice: frozen}}, s.now())
+	s.wait(400, "-no-leader#of-lost")
+
+	s.n.AdoptProblems(nil, s.now())
+	s.wait(359)
+	s.wait(1, "-pool/us0#of-lost")
 }
 
 func TestInheritedPageKeepsItsDedupKey(t *testing.T) {

@@ -3,11 +3,13 @@ package notify
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node/alerts/paging"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/views/alarm"
 )
 
 // pageTiming holds the delays of pages, which tests shorten.
@@ -38,6 +40,7 @@ func (w *worker) duePages(fresh []notification.Notice, now time.Time) (list []no
 	}
 
 	w.started = true
+	w.pager.Blind = slices.ContainsFunc(all, hidesFailures)
 	due, brief := w.pager.Step(firing, facts, now)
 	w.pager.Recovered(fresh)
 	w.queue(slices.DeleteFunc(append(brief, events...), func(v notification.Notice) bool {
@@ -50,6 +53,13 @@ func (w *worker) duePages(fresh []notification.Notice, now time.Time) (list []no
 		}
 	}
 	return list
+}
+
+// hidesFailures reports whether a problem keeps the cluster from noticing that a server is down.
+func hidesFailures(v paging.Problem) bool {
+	code, ok := strings.CutPrefix(v.Key, alarmKey)
+	return ok && v.Severity == notification.Critical &&
+		slices.Contains([]string{alarm.VerdictFrozen.Code, alarm.TooFewVantages.Code, alarm.Abstaining.Code, alarm.ProberStuck.Code}, code)
 }
 
 // sortOut returns the notices that need no page, and by key the problems that began and ended among the others. Those

@@ -43,6 +43,11 @@ func (n *Notifier) newWorker(r *notification.Receiver) *worker {
 	}
 
 	s := n.cfg.State()
+	for _, o := range s.Monitors.Refs {
+		m := o.Spec.AtLevel(s.Feature)
+		delays.Detect = max(delays.Detect, time.Duration(m.DetectionTime(1)))
+	}
+
 	records, _ := s.Incidents.Get(r.Name)
 	w := &worker{n: n, receiver: r, deliver: n.deliver, services: map[string]bool{}, pager: paging.New(delays, records)}
 	if r.Route != nil {

@@ -15,11 +15,16 @@ type Pager struct {
 	// Destination identifies where the receiver's pages go. When it changes, the open pages are sent again, because the
 	// new destination does not have them.
 	Destination string
+	// Blind is set while failures of servers would go unnoticed.
+	Blind bool
 
 	timing   Timing
 	problems map[string]*tracked // by key
 	pages    map[string]*page    // by key
 	started  bool                // whether Step has been called
+
+	startedAt time.Time // of the first step
+	blindAt   time.Time // of the first step, or the last one that was Blind
 }
 
 // A page is what a person sees as one alert. Its key is that of the problem that opened it, with a number if that key
@@ -50,12 +55,6 @@ func (pg *page) isOver() bool { return len(pg.problems) == 0 && !pg.staleSince.I
 // resolved or sent anew, so that such a notice is due at once.
 func (pg *page) isAccepted() bool { return pg.Accepted.Severity != "" }
 
-// isPresumed reports whether a lost cluster may have opened the page, and none of this cluster's problems is on it. Such a
-// page is never sent, but only resolved once its topic is over.
-func (pg *page) isPresumed() bool {
-	return len(pg.problems) == 0 && strings.Contains(pg.key, change.InheritedMark)
-}
-
 // repeatMark separates a problem's key from the number of a further page about it, as in "pool/a#2".
 const repeatMark = "#"
 
@@ -66,6 +65,10 @@ const repeatMark = "#"
 func (p *Pager) Step(firing []Problem, facts Facts, now time.Time) (due []string, brief []notification.Notice) {
 	if !p.started {
 		p.completeRecords(firing)
+		p.startedAt = now
+	}
+	if !p.started || p.Blind {
+		p.blindAt = now
 	}
 
 	p.track(firing, now)
@@ -79,7 +82,7 @@ func (p *Pager) Step(firing []Problem, facts Facts, now time.Time) (due []string
 		case !pg.mayHaveArrived:
 			delete(p.pages, key)
 			continue
-		case p.hasEscalated(pg), pg.isPresumed() && p.problems[pg.topic()] != nil:
+		case p.hasEscalated(pg), p.awaitsEvidence(pg, now):
 			pg.staleSince = time.Time{}
 		default:
 			pg.Accepted = Extent{}
@@ -191,6 +194,20 @@ func (p *Pager) hasEscalated(pg *page) bool {
 	}
 	return pg.severity != notification.Critical &&
 		slices.ContainsFunc(append(pg.offered.Parts, pg.topic()), isCritical)
+}
+
+// awaitsEvidence reports whether a page without problems is a lost cluster's, and this one cannot tell yet that its topic
+// is over. The verdicts in a backup are old, so the probes must have had the time to find a failure.
+func (p *Pager) awaitsEvidence(pg *page, now time.Time) bool {
+	switch w := widthOf(pg.key); {
+	case !strings.Contains(pg.key, change.InheritedMark):
+		return false
+	case p.problems[pg.topic()] != nil:
+		return true
+	case w.isPlace(), w == service:
+		return now.Sub(p.blindAt) < p.timing.Detect+p.timing.Linger
+	}
+	return now.Sub(p.startedAt) < p.timing.Linger
 }
 
 // Sent records that a notice may have reached the receiver, and whether the receiver accepted it. Any accepted notice

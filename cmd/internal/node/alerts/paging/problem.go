@@ -25,6 +25,7 @@ type Timing struct {
 	Together time.Duration // problems that begin at most this far apart count as failing together
 	Spread   time.Duration // how long after its latest problem a page takes further places with the same cause
 	Linger   time.Duration // how long a problem must have stopped firing to be over
+	Detect   time.Duration // how long the slowest monitor takes to find a failure
 }
 
 // DefaultTiming holds the delays that the manual states.

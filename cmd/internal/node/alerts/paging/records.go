@@ -63,13 +63,6 @@ func New(timing Timing, records []string) *Pager {
 	for _, pg := range slices.Backward(bare) {
 		p.restore(pg, pg.topic())
 	}
-
-	// The topic of a presumed page counts as having just stopped, so that it has time to fire in this cluster.
-	for _, pg := range p.pages {
-		if key := pg.topic(); pg.isPresumed() && p.problems[key] == nil {
-			p.problems[key] = &tracked{Key: key, width: widthOf(key), told: true}
-		}
-	}
 	return p
 }
 
