@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 	"github.com/meridian-gtm/meridian/policy/views/wording"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -107,6 +108,18 @@ func (s *server) drainLocally(c *gin.Context, id string, in controlRequest) {
 		GiveWay: v.GiveWay, Outages: v.Outages, GaveWay: v.GaveWay,
 		Warnings: append([]string{"this drain applies only on this node and expires automatically"}, v.Outages...), Nodes: []api.Publication{}, Unpublished: []string{},
 	})
+}
+
+// breakGlassAdvice says how to make a drain without a leader. It returns "" for any other change, and while there is a leader.
+func (s *server) breakGlassAdvice(body change.Body) string {
+	b, ok := body.(change.PutControl)
+	local, hasToken := s.cfg.Local.(suspender)
+	if !ok || b.Action != policy.Drain || b.Reboot || !hasToken || s.cfg.Leaderless == nil || s.cfg.Leaderless() == 0 {
+		return ""
+	}
+
+	return fmt.Sprintf("If no node has a leader within a minute, run `meridian drain %s --reason TEXT --break-glass --token-file %s` as root on every node that still answers; "+
+		"see /docs/operate/emergencies#break-glass-drains", wording.ShellQuote(b.Target), wording.ShellQuote(local.TokenFile()))
 }
 
 // localControl returns the break-glass drain with the given ID.

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
@@ -177,5 +178,28 @@ func TestAskingWhetherOneIsLoggedInIsNotAudited(t *testing.T) {
 
 	if w := callAs(s, "wrong", "GET", "/session", ""); w.Code != http.StatusUnauthorized || len(local.acts) != 1 {
 		t.Errorf("with a wrong token: %d, recorded %+v", w.Code, local.acts)
+	}
+}
+
+// localWithFile is a fakeLocal that knows where its token is.
+type localWithFile struct {
+	fakeLocal
+	suspender
+}
+
+func (*localWithFile) TokenFile() string { return "/data/breakglass.token" }
+
+func TestDrainWithoutLeaderNamesBreakGlass(t *testing.T) {
+	for leaderless, want := range map[time.Duration]bool{0: false, time.Minute: true} {
+		s := newTestServer()
+		s.cfg.Local = &localWithFile{}
+		s.cfg.Leaderless = func() time.Duration { return leaderless }
+		s.cfg.Node.(*webtest.Node).FailWrites(apierr.Errorf(apierr.Unavailable, "no leader"))
+
+		w := breakGlassCall(s, "127.0.0.1:9", "POST", "/controls", `{"target":"region/eu","action":"drain","reason":"x"}`, "Authorization", "Bearer "+webtest.Token)
+		got := strings.Contains(w.Body.String(), "meridian drain region/eu --reason TEXT --break-glass --token-file /data/breakglass.token")
+		if w.Code != http.StatusServiceUnavailable || got != want {
+			t.Errorf("after %v without a leader: status %d, want 503 and the advice=%v: %s", leaderless, w.Code, want, w.Body)
+		}
 	}
 }

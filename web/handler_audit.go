@@ -137,7 +137,7 @@ func (s *server) renderAuditEntry(state *policy.State, r auditlog.Record, e audi
 	summary := s.summarizeEntry(state, e, after)
 	entry := api.AuditEntry{
 		Seq: e.Seq, Index: e.Index, At: time.Unix(0, e.Clock).UTC(), Actor: e.Actor, ActorName: s.actorName(e.Actor), From: e.From, Request: request,
-		Kind: e.Kind, Object: e.Object, Reason: summary.reason, Override: e.Override, Revision: e.Revision, Refused: s.display(e.Refusal()),
+		Kind: e.Kind, Object: e.Object, Reason: summary.reason, Override: e.Override, Forced: e.Forced, Revision: e.Revision, Refused: s.display(e.Refusal()),
 		Code: e.Code, Omitted: e.Omitted, Missed: e.Missed, Hash: r.Hash, Edits: []api.Edit{},
 		ObjectName: summary.objectName, Action: summary.action, Target: summary.target, Scheduled: summary.scheduled, Practice: summary.practice,
 		Summary: summary.run,

@@ -13,6 +13,9 @@ func (s *server) PlanChanges(c *gin.Context, params api.PlanChangesParams) {
 	state := s.cfg.Node.State()
 	in, ch, err := s.readChanges(c, params.IfMatch, "")
 	if err == nil {
+		ch.Body, err = s.admitDrains(c.Request.Context(), ch)
+	}
+	if err == nil {
 		err = change.CheckProposal(state, ch.Body)
 	}
 	if err == nil {

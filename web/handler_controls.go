@@ -29,6 +29,7 @@ type controlRequest struct {
 	Ramp      *policy.RampPlan `json:"ramp"`
 	Override  []string         `json:"override"`
 	GiveWay   bool             `json:"giveWay"`
+	Force     bool             `json:"force"`
 
 	UntilBelow string  `json:"untilBelow"`
 	Floor      float64 `json:"floor"`
@@ -38,7 +39,7 @@ type controlRequest struct {
 func (r *controlRequest) body() change.PutControl {
 	return change.PutControl{
 		Target: policy.CanonicalTarget(r.Target), Action: r.Action, ExpiresIn: r.ExpiresIn, StartsIn: r.StartsIn, Share: r.Share, Ramp: r.Ramp,
-		GiveWay: r.GiveWay, UntilBelow: r.UntilBelow, Floor: r.Floor,
+		GiveWay: r.GiveWay, UntilBelow: r.UntilBelow, Floor: r.Floor, Force: r.Force,
 	}
 }
 
@@ -175,6 +176,7 @@ func (s *server) ListControls(c *gin.Context) {
 	labels := s.newLabeler(state)
 	for i, v := range controls {
 		a := s.renderControl(v, windows[i])
+		a.Own = new(isOwnControl(state, callerOf(c), &v))
 		a.SwitchedOff = off.renderOf(state, v.ID)
 		s.addEffect(&a, &v)
 		a.Handovers = s.controlHandovers(state, v.ID)
@@ -202,9 +204,15 @@ func (s *server) ListEndedDrains(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := api.EndedDrainList{Items: []api.EndedDrain{}}
 	for id, d := range state.EmptiedDrains.Refs {
-		if !state.Controls.Has(id) {
-			list.Items = append(list.Items, api.EndedDrain{Id: id, Target: d.Target, AwaitsMachine: d.AwaitsMachine()})
+		if state.Controls.Has(id) {
+			continue
 		}
+
+		item := api.EndedDrain{Id: id, Target: d.Target, AwaitsMachine: d.AwaitsMachine()}
+		if item.AwaitsMachine {
+			item.Own = new(isOwnControl(state, callerOf(c), d.Ended))
+		}
+		list.Items = append(list.Items, item)
 	}
 
 	setVersionHeaders(c, state, state.Revision)

@@ -27,18 +27,21 @@ func failoverStart(in api.DrillStart) (change.Body, error) {
 	return change.StartFailover{Plan: in.Plan}, nil
 }
 
-// withLeaderlessAdvice adds what to do instead to the error of a real failover that no leader has taken.
+// withLeaderlessAdvice adds what to do instead to the error of a drain or a real failover that no leader has taken.
 func (s *server) withLeaderlessAdvice(err error, body change.Body) error {
 	refusal, ok := errors.AsType[*apierr.Error](err)
 	if !ok || refusal.Kind != apierr.Unavailable {
 		return err
 	}
 
-	r := failoverOf(s.cfg.Node.State(), body)
-	if !r.Real || r.Ended() {
+	advice := s.breakGlassAdvice(body)
+	if r := failoverOf(s.cfg.Node.State(), body); r.Real && !r.Ended() {
+		advice = drill.LeaderlessAdvice(&r)
+	}
+	if advice == "" {
 		return err
 	}
-	return &apierr.Error{Kind: refusal.Kind, Code: refusal.Code, Message: refusal.Message + ". " + drill.LeaderlessAdvice(&r)}
+	return &apierr.Error{Kind: refusal.Kind, Code: refusal.Code, Message: refusal.Message + ". " + advice}
 }
 
 // failoverOf returns the run that a change would start or continue as a real failover, or the zero value.

@@ -179,8 +179,8 @@ func TestHealthHistory(t *testing.T) {
 
 func TestHealthOfOneEndpoint(t *testing.T) {
 	r := newLoadedRig(t)
-	r.node.SetVerdict("web-eu/a@web", policy.Down)
 	c := decode[api.Control](r.drain(drainUSEast).wantStatus(201))
+	r.node.SetVerdict("web-eu/a@web", policy.Down)
 
 	for _, path := range []string{"/health/web-eu/a", "/health/web-eu%2Fa", "/health/endpoint/web-eu/a", "/health/endpoint%2Fweb-eu%2Fa"} {
 		h := decode[api.EndpointHealth](r.call("GET", path, "").wantStatus(200))

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/answers/capacity"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -61,7 +62,11 @@ type controlPreview struct {
 
 // previewControl responds with the moves, outages, loads and warnings that a control would cause, without creating it.
 func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequest) {
-	err := change.CheckProposal(s.cfg.Node.State(), ch.Body)
+	var err error
+	if ch.Body, err = s.admitDrains(c.Request.Context(), ch); err == nil {
+		err = change.CheckProposal(s.cfg.Node.State(), ch.Body)
+	}
+
 	var next *policy.State
 	var out policy.Outcome
 	if err == nil {
@@ -160,6 +165,7 @@ func (s *server) previewDrain(c *gin.Context, target string, now int64, demand f
 
 	v.Allowed = false
 	refusal, ok := errors.AsType[*apierr.Error](err)
+	v.NeedsForce = ok && refusal.Code == message.NeedsForce
 	if !ok || len(refusal.Problems) == 0 {
 		v.Problems = []string{s.display(err.Error())}
 		return v

@@ -416,6 +416,22 @@ func TestStatusIsNeverFineWithoutKnowing(t *testing.T) {
 	}
 }
 
+func TestStatusWithoutLeaderNamesBreakGlass(t *testing.T) {
+	for _, cutOff := range []bool{false, true} {
+		r := newStatusRig(t)
+		r.serveAltered(alteredNode{cluster: func(c *policy.ClusterStatus) {
+			c.Leader = ""
+			for i := range c.Members {
+				c.Members[i].Reachable = !cutOff || c.Members[i].Node == "ns1"
+			}
+		}})
+
+		if cause := r.status().Problems[0].Cause; !strings.Contains(cause, "--break-glass") {
+			t.Errorf("cut off = %v: the cause is %q, want one with --break-glass", cutOff, cause)
+		}
+	}
+}
+
 func TestStatusOrderAndCause(t *testing.T) {
 	const expired = "certificate expired on 2026-01-01; renew it at the server"
 	r := newStatusRig(t)

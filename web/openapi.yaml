@@ -2455,6 +2455,8 @@ paths:
       description: |
         Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
         Each problem names the `rule` and how to satisfy it.
+        Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
+        working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
         With `dryRun=true`, returns the same error or 200, and changes nothing.
         Example:
         `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -5012,6 +5014,7 @@ components:
         action: {type: string, description: 'drain: remove the target from answers, unless nothing else is left. force-up, force-down: override its verdicts. share: keep only a percentage of its clients.', examples: [drain]}
         share: {type: integer, minimum: 0, maximum: 100, x-go-type: '*int', description: 'For the share action: the percentage of its usual clients that the target keeps. 0 acts as a drain.', examples: [20]}
         ramp: {$ref: '#/components/schemas/RampPlan', x-go-type: '*RampPlan', description: Apply a drain or share gradually. Immediate by default.}
+        force: {type: boolean, description: 'As in `POST /controls`. The drains of a batch that lack it are judged together.'}
         reason: {type: string, description: Defaults to the reason of the request., maxLength: 1000}
         startsIn:
           $ref: '#/components/schemas/Duration'
@@ -7652,13 +7655,14 @@ components:
         share: {type: integer, minimum: 0, maximum: 100, x-go-type: '*int', description: 'For the share action: the percentage of its usual clients that the target keeps. 0 acts as a drain.', examples: [20]}
         ramp: {$ref: '#/components/schemas/RampPlan', x-go-type: '*RampPlan', description: Apply a drain or share gradually. Immediate by default.}
         giveWay: {type: boolean, description: 'For a drain: serve the target''s working endpoints to clients for whom nothing else works. Needs feature level 12.'}
+        force: {type: boolean, description: 'For a drain or a share of 0: go ahead although clients would leave working servers for none that work, or a region is split from another. It overrides no safety rule.'}
         untilBelow: {type: string, description: 'For a drain: the threshold of its verdict, 1% by default. If the caller has a drain in force with the same target, reason and giveWay, that drain gets the threshold and the later expiry, and none is added. Not stored below feature level 13.', examples: ['2%']}
         floor: {type: number, format: double, minimum: 0, description: 'With untilBelow: a rate that passes whatever its share is, in each row''s own unit.', examples: [0.5]}
         reason: {type: string, description: 'The reason, for the next person on call.', maxLength: 1000}
         startsIn:
           $ref: '#/components/schemas/Duration'
           description: The delay before the control starts, up to 90 days. Immediate by default. Services with a TTL range lower their TTL ahead of the start.
-        expiresIn: {$ref: '#/components/schemas/Duration', description: 'End the control automatically this long after it starts, up to 10 years. By default it never expires.'}
+        expiresIn: {$ref: '#/components/schemas/Duration', description: 'End the control automatically this long after it starts, up to 10 years. By default it never expires, but a break-glass drain lasts 24 hours.'}
         override: {type: array, items: {type: string}, description: 'The safety rules to override, as in X-Override.', examples: [[keep-two]]}
       examples: [{"target": "region/us-east", "action": "drain", "reason": "maintenance", "expiresIn": "2h"}]
     Control:
@@ -7684,6 +7688,7 @@ components:
         reason: {type: string, description: The reason given.}
         actor: {type: string, description: 'Who created it: a token ID or a user.'}
         actorName: {type: string, description: 'The name of the token, if the actor is one.', examples: [ci]}
+        own: {type: boolean, x-go-type: '*bool', description: 'The caller created it. Tokens that live under a day count as one if they have the same name, and as the person who created them. Only in the list of controls.'}
         createdAt: {type: string, format: date-time, description: 'The creation time, by the cluster''s clock.'}
         startsAt: {type: string, format: date-time, description: 'The scheduled start, by the cluster''s clock. Absent if not scheduled.'}
         expiresAt: {type: string, format: date-time, description: 'The expiry time, by the cluster''s clock. Absent if it never expires.'}
@@ -8322,6 +8327,7 @@ components:
       properties:
         target: {type: string, description: The target., examples: [region/us-east]}
         allowed: {type: boolean, description: The drain is allowed.}
+        needsForce: {type: boolean, description: 'It is not allowed only because its clients have no other working server, so `force` would do.'}
         rules: {type: array, items: {type: string}, description: The safety rules that block the drain., examples: [[keep-two]]}
         problems: {type: array, items: {type: string}, description: 'All reasons that block the drain, including those other than rules.'}
         warnings: {type: array, items: {type: string}, description: 'The regions and pools that an allowed drain would overload, or whose load would be unknown.'}
@@ -8358,6 +8364,7 @@ components:
         id: {type: string, description: The ID that the control had.}
         target: {type: string, description: The endpoint or address.}
         awaitsMachine: {type: boolean, description: 'It comes back if its machine registers again, unless you end it.'}
+        own: {type: boolean, x-go-type: '*bool', description: 'The caller created it, as for a control. Only with `awaitsMachine`.'}
       examples: [{"id": "c17", "target": "endpoint/web/i-1"}]
     TargetList:
       description: What a control can apply to.
@@ -8500,6 +8507,7 @@ components:
         summary: {type: string, description: 'What it did to a drill or a real failover, in one line. Absent for other changes.', examples: ['failover d17 (leave-us) drained region/us-east; started by ci']}
         reason: {type: string, description: The reason given., examples: [maintenance]}
         override: {type: array, description: The safety rules that were overridden., items: {type: string}, examples: [[keep-two]]}
+        forced: {type: boolean, description: 'It drained with `force`. Recorded from feature level 21.'}
         revision: {type: integer, format: uint64, description: 'The revision created, if any.', examples: [17]}
         refused: {type: string, description: Why the change was rejected. Absent if it was applied.}
         code: {type: string, description: 'A stable code for `refused`. Absent if that was stored below feature level 12.', examples: [unsafe]}

@@ -132,6 +132,11 @@ func (s *server) propose(c *gin.Context, ch change.Change) (policy.Outcome, erro
 		}
 	}
 
+	var err error
+	if ch.Body, err = s.admitDrains(c.Request.Context(), ch); err != nil {
+		return policy.Outcome{}, err
+	}
+
 	if err := s.checkScopes(c, ch); err != nil {
 		return policy.Outcome{}, err
 	}

@@ -32,7 +32,7 @@ func routineOf(state *policy.State, e auditlog.Entry, after map[string]json.RawM
 	role := cmp.Or(token.Role, former.Role)
 
 	switch {
-	case byLogin, e.Undoes != 0, len(e.Override) > 0:
+	case byLogin, e.Undoes != 0, len(e.Override) > 0, e.Forced:
 		return ""
 	case role == policy.RoleSidecar, e.Kind == "endpoint.expire", e.Kind == "control.end":
 		return routineRegistration

@@ -3,6 +3,7 @@ package web_test
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"io"
 	"log/slog"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
@@ -33,6 +35,8 @@ type rig struct {
 	cookie    string // session cookie to send instead of the admin token
 	bearer    string // the token of calls, if it is not the admin's
 	code      string // replaces $CODE in the body of an example
+
+	splits func(context.Context) []policy.Alarm // takes effect with serve
 }
 
 func newRig(t *testing.T) *rig {
@@ -47,7 +51,7 @@ func (r *rig) serve() {
 	log := slog.New(slog.NewTextHandler(r.logs, &slog.HandlerOptions{Level: slog.LevelInfo}))
 	began := time.Now()
 	now := func() time.Time { return webtest.Start.Add(time.Since(began)) } // close to the state's clock, so that sessions do not expire
-	h := web.New(web.Config{Node: r.node, Log: log, Registry: prometheus.NewRegistry(), Now: now, Version: "v0.7.0", Incidents: oneIncident{}, BackupKeys: r.backupKeys})
+	h := web.New(web.Config{Node: r.node, Log: log, Registry: prometheus.NewRegistry(), Now: now, Version: "v0.7.0", Incidents: oneIncident{}, BackupKeys: r.backupKeys, Splits: r.splits})
 
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

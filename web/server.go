@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
@@ -72,6 +73,9 @@ type Config struct {
 	// Fits returns an error if the nodes lack the memory for a change. It keeps dry runs from using that memory, and may
 	// be nil.
 	Fits func(change.Change) error
+
+	// Splits asks the voters whether regions have lost each other, and returns an alarm for each two that have. It may be nil.
+	Splits func(context.Context) []policy.Alarm
 
 	Incidents Incidents      // may be nil
 	Tracer    *assess.Tracer // shares the status report's work with the node; may be nil

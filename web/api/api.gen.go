@@ -783,6 +783,9 @@ type AuditEntry struct {
 	// Edits Up to 100 edits, field by field.
 	Edits []Edit `json:"edits"`
 
+	// Forced It drained with `force`. Recorded from feature level 21.
+	Forced bool `json:"forced,omitempty,omitzero"`
+
 	// From The request's source address, or for `local/root` the node and the claimed user.
 	//
 	// Examples: 192.0.2.7
@@ -1900,6 +1903,9 @@ type Control struct {
 	// Overrides The IDs of controls that this one overrides on shared endpoints.
 	Overrides []string `json:"overrides,omitempty,omitzero"`
 
+	// Own The caller created it. Tokens that live under a day count as one if they have the same name, and as the person who created them. Only in the list of controls.
+	Own *bool `json:"own,omitempty,omitzero"`
+
 	// PartlyEffective It is `ineffective`, but moves some clients.
 	PartlyEffective bool `json:"partlyEffective,omitempty,omitzero"`
 
@@ -2049,6 +2055,9 @@ type ControlCreated struct {
 	// Overrides The IDs of controls that this one overrides on shared endpoints.
 	Overrides []string `json:"overrides,omitempty,omitzero"`
 
+	// Own The caller created it. Tokens that live under a day count as one if they have the same name, and as the person who created them. Only in the list of controls.
+	Own *bool `json:"own,omitempty,omitzero"`
+
 	// PartlyEffective It is `ineffective`, but moves some clients.
 	PartlyEffective bool `json:"partlyEffective,omitempty,omitzero"`
 
@@ -2143,6 +2152,9 @@ type ControlPut struct {
 	// Examples: 30s
 	ExpiresIn Duration `json:"expiresIn,omitempty,omitzero"`
 
+	// Force As in `POST /controls`. The drains of a batch that lack it are judged together.
+	Force bool `json:"force,omitempty,omitzero"`
+
 	// Override The safety rules to override, as in X-Override.
 	//
 	// Examples: ["keep-two"]
@@ -2229,7 +2241,7 @@ type ControlRequest struct {
 	// Examples: drain
 	Action string `json:"action"`
 
-	// ExpiresIn End the control automatically this long after it starts, up to 10 years. By default it never expires.
+	// ExpiresIn End the control automatically this long after it starts, up to 10 years. By default it never expires, but a break-glass drain lasts 24 hours.
 	//
 	// Examples: 30s
 	ExpiresIn Duration `json:"expiresIn,omitempty,omitzero"`
@@ -2238,6 +2250,9 @@ type ControlRequest struct {
 	//
 	// Examples: 0.5
 	Floor float64 `json:"floor,omitempty,omitzero"`
+
+	// Force For a drain or a share of 0: go ahead although clients would leave working servers for none that work, or a region is split from another. It overrides no safety rule.
+	Force bool `json:"force,omitempty,omitzero"`
 
 	// GiveWay For a drain: serve the target's working endpoints to clients for whom nothing else works. Needs feature level 12.
 	GiveWay bool `json:"giveWay,omitempty,omitzero"`
@@ -2989,6 +3004,9 @@ type DraftWritten struct {
 type DrainOutlook struct {
 	// Allowed The drain is allowed.
 	Allowed bool `json:"allowed"`
+
+	// NeedsForce It is not allowed only because its clients have no other working server, so `force` would do.
+	NeedsForce bool `json:"needsForce,omitempty,omitzero"`
 
 	// Problems All reasons that block the drain, including those other than rules.
 	Problems []string `json:"problems"`
@@ -3809,6 +3827,9 @@ type EndedDrain struct {
 
 	// Id The ID that the control had.
 	Id string `json:"id"`
+
+	// Own The caller created it, as for a control. Only with `awaitsMachine`.
+	Own *bool `json:"own,omitempty,omitzero"`
 
 	// Target The endpoint or address.
 	Target string `json:"target"`
@@ -14428,6 +14449,8 @@ type ClientInterface interface {
 	//
 	// Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 	// Each problem names the `rule` and how to satisfy it.
+	// Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
+	// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
 	// With `dryRun=true`, returns the same error or 200, and changes nothing.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -14441,6 +14464,8 @@ type ClientInterface interface {
 	//
 	// Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 	// Each problem names the `rule` and how to satisfy it.
+	// Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
+	// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
 	// With `dryRun=true`, returns the same error or 200, and changes nothing.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -17752,6 +17777,8 @@ func (c *Client) ListControls(ctx context.Context, reqEditors ...RequestEditorFn
 //
 // Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 // Each problem names the `rule` and how to satisfy it.
+// Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
+// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
 // With `dryRun=true`, returns the same error or 200, and changes nothing.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -17775,6 +17802,8 @@ func (c *Client) CreateControlWithBody(ctx context.Context, params *CreateContro
 //
 // Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 // Each problem names the `rule` and how to satisfy it.
+// Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
+// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
 // With `dryRun=true`, returns the same error or 200, and changes nothing.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`

@@ -1720,6 +1720,8 @@ type ClientWithResponsesInterface interface {
 	//
 	// Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 	// Each problem names the `rule` and how to satisfy it.
+	// Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
+	// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
 	// With `dryRun=true`, returns the same error or 200, and changes nothing.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -1733,6 +1735,8 @@ type ClientWithResponsesInterface interface {
 	//
 	// Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 	// Each problem names the `rule` and how to satisfy it.
+	// Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
+	// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
 	// With `dryRun=true`, returns the same error or 200, and changes nothing.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -18159,6 +18163,8 @@ func (c *ClientWithResponses) ListControlsWithResponse(ctx context.Context, reqE
 //
 // Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 // Each problem names the `rule` and how to satisfy it.
+// Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
+// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
 // With `dryRun=true`, returns the same error or 200, and changes nothing.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -18178,6 +18184,8 @@ func (c *ClientWithResponses) CreateControlWithBodyWithResponse(ctx context.Cont
 //
 // Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 // Each problem names the `rule` and how to satisfy it.
+// Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
+// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
 // With `dryRun=true`, returns the same error or 200, and changes nothing.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`

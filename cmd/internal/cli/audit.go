@@ -170,6 +170,9 @@ func printAuditEntry(out io.Writer, e api.AuditEntry) {
 	if len(e.Override) > 0 {
 		fmt.Fprintf(out, "    overrode safety rules: %s\n", strings.Join(e.Override, ", "))
 	}
+	if e.Forced {
+		fmt.Fprintln(out, "    forced (--force)")
+	}
 	if e.Reason != "" {
 		fmt.Fprintf(out, "    reason: %s\n", e.Reason)
 	}

@@ -44,6 +44,9 @@ func (f *controlFlags) addFlags(c *cobra.Command, g *cmdutil.GlobalFlags) {
 	if f.body.Action != "force-up" {
 		cmdutil.AddYesFlag(c, &f.yes)
 	}
+	if f.body.Action == "drain" || f.body.Action == "share" {
+		c.Flags().BoolVar(&f.body.Force, "force", false, "go ahead even if clients then get no working server; overrides no safety rule")
+	}
 	c.Flags().StringVar(&f.body.Reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
 	c.Flags().StringVar(&f.delay, "in", "", "start after this delay (30m; max 90d), lowering TTLs just before (default: now)")
 	c.Flags().StringVar(&f.at, "at", "", "like --in, but start at this time, which needs a time zone, such as 2027-01-09T02:00Z")
@@ -176,12 +179,13 @@ func (f *controlFlags) create(cmd *cobra.Command, g *cmdutil.GlobalFlags, body a
 		return err
 	}
 
+	body.Force = body.Force && !f.breakGlass.Enabled && knowsForce(cmd.Context(), conn, body)
 	call := func() (*http.Response, error) { return conn.CreateControl(cmd.Context(), nil, body) }
 	if f.dryRun.Enabled {
 		return previewControl(cmd, g, conn, body, f.dryRun, call)
 	}
 
-	if !f.yes && !f.breakGlass.Enabled && body.Action != "force-up" {
+	if !f.yes && !f.body.Force && !f.breakGlass.Enabled && body.Action != "force-up" {
 		if err := confirmOutages(cmd, conn, body); err != nil {
 			return err
 		}

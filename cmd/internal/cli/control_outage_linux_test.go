@@ -15,9 +15,12 @@ func TestDrainAsksBeforeOutage(t *testing.T) {
 		line, typed  string
 		asks, drains bool
 	}{
-		{"drain region/us-east --reason x --no-wait", "n\n", true, false},
-		{"drain region/us-east --reason x --no-wait", "y\n", true, true},
-		{"drain region/us-east --reason x --no-wait --yes", "n\n", false, true},
+		{"force down region/us-east --reason x", "n\n", true, false},
+		{"force down region/us-east --reason x", "y\n", true, true},
+		{"force down region/us-east --reason x --yes", "n\n", false, true},
+		{"drain region/us-east --reason x --in 1h", "n\n", true, false},
+		{"drain region/us-east --reason x --no-wait", "y\n", false, false},
+		{"drain region/us-east --reason x --no-wait --force", "n\n", false, true},
 		{"drain region/eu-central --reason x --no-wait", "n\n", false, true},
 	} {
 		node := loadedNode(t)

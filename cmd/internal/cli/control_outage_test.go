@@ -22,11 +22,11 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 		}
 	}
 	const warning = "warning: service www.example.com has no working server in service; "
-	run("drain region/us-east --reason x --dry-run", "", 0, warning+"this drain would take out the last that work")
+	run("drain region/us-east --reason x --force --dry-run", "", 0, warning+"this drain would take out the last that work")
 	run("drain region/us-east --reason x --in 1h --dry-run", "", 0, warning)
 	run("drain region/us-east --reason x --over 10m", "", 0, warning)
 	run("undrain region/us-east", "", 0, "")
-	run("drain region/us-east --reason x --wait", "", 1, "do not power off region/us-east")
+	run("drain region/us-east --reason x --force --wait", "", 1, "do not power off region/us-east")
 	run("get controls", "", 0, "service down")
 	run("explain www.example.com A", "", 0, "last resort")
 	run("undrain region/us-east", "", 0, "")
@@ -156,8 +156,9 @@ func TestDrainOntoDeadIPv6(t *testing.T) {
 	node, addr := dualStackNode(t, "steer: {failover: [{pool: main}, {pool: other}]}")
 	node.SetVerdict("other/a@web#2001:db8::32", policy.Down)
 
-	wantOutput(t, addr, "drain pool/main --reason x --dry-run", 0, "warning: service dual.example.com has no working IPv6 server")
-	wantOutput(t, addr, "drain pool/main --reason x --wait", 1, "do not power off pool/main")
+	wantOutput(t, addr, "drain pool/main --reason x", 1, "--force")
+	wantOutput(t, addr, "drain pool/main --reason x --force --dry-run", 0, "warning: service dual.example.com has no working IPv6 server")
+	wantOutput(t, addr, "drain pool/main --reason x --force --wait", 1, "do not power off pool/main")
 	wantOutput(t, addr, "undrain pool/main", 0)
 
 	node.SetVerdict("main/a@web#2001:db8::31", policy.Down) // the drain now takes nothing from IPv6 clients

@@ -52,9 +52,10 @@ whose cached answers have expired. Every wait fails if a change takes a server o
 To wait for a drain that exists, give its ID in place of TARGET, and no reason. The command
 then also waits for a scheduled drain to start, and for a gradual one to take its last step.
 
-A drain holds even if everything else is down. On a terminal, the command asks before it
-takes a service's last working servers. With --give-way, TARGET serves clients again
-whenever nothing else works for them; do not power it off then.
+Without --force, an immediate drain is refused if clients would leave working servers for
+none that work, or if its region is split from another. Once made, a drain holds even if
+everything else is down. With --give-way, TARGET serves clients again whenever nothing else
+works for them; do not power it off then.
 
 Use --over or --steps to move clients gradually. --pause-when pauses the steps and
 --back-when rolls them back. Both take one of these conditions:

@@ -19,7 +19,8 @@ Measured health stays visible. This overrides older drains, shares and forced st
 To end it, run meridian lift.`, `  meridian force up pool/web-eu-central --reason "the monitor's certificate has expired, the pool is fine"`},
 		{"down", "Treat a target as down", `Treat TARGET as down regardless of its health checks. As in a real failure, minAvailable,
 panicThreshold and lastResort apply. Force a whole service down to test its lastResort. To
-end it, run meridian lift.`, `  meridian force down endpoint/web-us-east/a --reason "returns bad data" --for 1h
+end it, run meridian lift. If clients would get no working server, the command asks first,
+and a script needs --yes.`, `  meridian force down endpoint/web-us-east/a --reason "returns bad data" --for 1h
   meridian force down service/www.example.com --reason "test the last resort" --for 5m`},
 	} {
 		f := &controlFlags{body: api.ControlRequest{Action: "force-" + way.name}}

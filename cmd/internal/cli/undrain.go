@@ -25,9 +25,9 @@ func undrainCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 pool/web does not end a drain on its region. A target that has been renamed since the drain
 began can be given by either name. To end a share or a forced state, use meridian lift.
 
-With a target, the command asks on a terminal before it ends somebody else's drain, or
-cancels a scheduled one beside an active one. It never asks a script, which should therefore
-undrain by the ID of its own drain.
+With a target, the command asks before it ends somebody else's drain, and a script fails
+unless it has --yes. Tokens that live under a day count as one if they have the same name.
+On a terminal, it also asks before it cancels a scheduled drain beside an active one.
 
 Servers that are down are probed at once. With --wait, the command returns when the
 target is up and eligible on every reachable node, or exits with 1 at --timeout. The drain
@@ -54,7 +54,7 @@ func liftCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 its shares, its forced states and its drains too. To end only drains, use meridian undrain.
 
 Whatever covers the same servers through another target still applies. With a target, the
-command asks on a terminal as meridian undrain does.`,
+command asks as meridian undrain does.`,
 		Example:           "  meridian lift c17\n  meridian lift service/www.example.com\n  meridian lift pool/web --over 10m",
 		Args:              cmdutil.ExactlyOneArg("TARGET or ID", "see meridian get drains"),
 		ValidArgsFunction: cmdutil.CompleteArgs(g, controlNames("")),
@@ -116,6 +116,9 @@ func liftControlsCommand(g *cmdutil.GlobalFlags, c *cobra.Command, action, word 
 				return fmt.Errorf("%s is not %s on node %s, but that node has no leader and may have missed changes; try again when meridian status shows one", args[0], word, cluster.Node)
 			}
 			if ended := findEndedDrains(cmd, conn, args[0]); ended != nil {
+				if err := confirmLiftEnded(cmd, ended, args[0], yes || dryRun.Enabled); err != nil {
+					return err
+				}
 				if err := liftEnded(cmd, g, conn, ended, dryRun); err != nil || !wait.enabled || dryRun.Enabled {
 					return err
 				}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,13 +14,13 @@ import (
 )
 
 // confirmLift warns if a control is the drain of a real failover, or if a target matches one that the caller may not mean to
-// lift. If that is a drain, it asks first, but only if both input and output are terminals, because a script may have
-// inherited one of them.
+// lift. If that is a drain, it asks first. A script fails instead if the drain is somebody else's, and otherwise goes on: it
+// has then made the drain, or named its ID.
 func confirmLift(cmd *cobra.Command, conn *cmdutil.Connection, found []api.Control, byTarget, yes bool) error {
 	var warnings []string
-	asks := false
+	var asks, foreign bool
 	if byTarget {
-		warnings, asks = unintendedLifts(cmd, conn, found)
+		warnings, asks, foreign = unintendedLifts(cmd, conn, found)
 	}
 
 	for _, v := range found {
@@ -31,7 +32,8 @@ func confirmLift(cmd *cobra.Command, conn *cmdutil.Connection, found []api.Contr
 		}
 	}
 
-	if asks && !yes && cmdutil.IsTerminal(cmd.InOrStdin()) && cmdutil.IsTerminal(cmd.OutOrStdout()) {
+	isScript := !cmdutil.IsTerminal(cmd.InOrStdin()) || !cmdutil.IsTerminal(cmd.OutOrStdout()) // it may have inherited one of them
+	if asks && !yes && !isScript {
 		if len(found) > 1 {
 			warnings = append(warnings, "To end only one, give its ID instead; see meridian get drains.")
 		}
@@ -41,14 +43,16 @@ func confirmLift(cmd *cobra.Command, conn *cmdutil.Connection, found []api.Contr
 	for _, text := range warnings {
 		fmt.Fprintln(cmd.ErrOrStderr(), text)
 	}
+	if foreign && !yes {
+		return errors.New("nothing was changed, because that would end somebody else's drain; give the ID of the one that you mean (meridian get drains), or pass --yes (-y)")
+	}
 	return nil
 }
 
 // unintendedLifts returns a warning for each control that is somebody else's or has yet to start, and reports whether one of
-// those is a drain.
-func unintendedLifts(cmd *cobra.Command, conn *cmdutil.Connection, found []api.Control) (warnings []string, drains bool) {
-	caller, _, err := cmdutil.Decode[api.Session](cmdutil.ReadResponse(conn.GetSession(cmd.Context())))
-	isKnown := err == nil // a failure must not keep anybody from lifting a drain
+// those is a drain, and whether one is somebody else's drain.
+func unintendedLifts(cmd *cobra.Command, conn *cmdutil.Connection, found []api.Control) (warnings []string, drains, foreign bool) {
+	isOwn := ownership(cmd.Context(), conn)
 	anyActive := slices.ContainsFunc(found, isActive)
 
 	for _, v := range found {
@@ -59,8 +63,9 @@ func unintendedLifts(cmd *cobra.Command, conn *cmdutil.Connection, found []api.C
 
 		var what string
 		switch {
-		case isKnown && (v.Drill != "" || v.Actor != caller.Actor):
+		case !isOwn(v):
 			what = "ends somebody else's"
+			foreign = foreign || v.Action == "drain"
 		case anyActive && isScheduled(v):
 			what = "also cancels the scheduled"
 		default:
@@ -70,7 +75,7 @@ func unintendedLifts(cmd *cobra.Command, conn *cmdutil.Connection, found []api.C
 		warnings = append(warnings, fmt.Sprintf("warning: this %s %s of %s: %s, by %s, for %q", what, v.Action, targetList(v), v.Id, owner, v.Reason))
 		drains = drains || v.Action == "drain"
 	}
-	return warnings, drains
+	return warnings, drains, foreign
 }
 
 // isScheduled reports whether a control has yet to start.

@@ -29,6 +29,16 @@ func findEndedDrains(cmd *cobra.Command, conn *cmdutil.Connection, text string) 
 	return found
 }
 
+// confirmLiftEnded asks before a target lifts somebody else's drain that would return with its machine.
+func confirmLiftEnded(cmd *cobra.Command, ended []api.EndedDrain, text string, yes bool) error {
+	for _, d := range ended {
+		if d.Id != text && d.Own != nil && !*d.Own {
+			return cmdutil.Confirm(cmd, yes, fmt.Sprintf("warning: this ends somebody else's drain of %s (%s), whose machine is gone", d.Target, d.Id))
+		}
+	}
+	return nil
+}
+
 // liftEnded lifts those of some ended drains that would return with their machines. If there are none, it says that there
 // is nothing to do.
 func liftEnded(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, ended []api.EndedDrain, dryRun *cmdutil.DryRunner) error {

@@ -73,7 +73,7 @@ func TestUndrainWarnsOfSomebodyElsesDrain(t *testing.T) {
 
 	execute(t.Context(), []string{"drain", "region/us-east", "--reason", "fire", "--no-wait", "--addr", addr, "--token", made.Token}, strings.NewReader(""), io.Discard, io.Discard)
 	runLine(t, addr, "drain region/us-east --reason mine --no-wait", "")
-	out, code := runLine(t, addr, "undrain region/us-east", "")
+	out, code := runLine(t, addr, "undrain region/us-east --yes", "")
 	if code != 0 || strings.Count(out, "somebody else's") != 1 || !strings.Contains(out, `by anna, for "fire"`) {
 		t.Errorf("exit code %d: %s", code, out)
 	}
@@ -173,6 +173,7 @@ func TestUndrainNamesTheWayOn(t *testing.T) {
 	addr := apiServer(t, node).URL
 	node.SetVerdict("web-us-east/a@web", policy.Down)
 	node.SetVerdict("web-us-east/b@web", policy.Up)
+	node.SetVerdict("web-eu/a@web", policy.Up)
 	runLine(t, addr, "drain region/us-east --reason deploy --no-wait", "")
 
 	ctx, expire := context.WithCancel(t.Context())

@@ -89,7 +89,7 @@ func (n *Node) newAPIServer() *http.Server {
 		Yield: n.yield, Behind: n.freshness.Behind, Incidents: n.incidents, Tracer: &n.incidents.Tracer,
 		LocalToken: n.localToken, ClockAhead: n.members.ClockAhead, ProviderProxy: n.cfg.Proxy.For,
 		Fits: n.admission.Check, CallLoginCodes: n.callLoginCodes, Leaderless: n.leaders.Leaderless, BackupKeys: n.dir,
-		Edge: n.cfg.Edge, UnderChart: host.UnderChart(),
+		Edge: n.cfg.Edge, UnderChart: host.UnderChart(), Splits: n.status.Splits,
 	})
 	peer.Handle(n.port, loginCodesCall, handler.ServeLoginCodes)
 

@@ -233,6 +233,10 @@ func (tx *txn) applyChecked(b Body) error {
 	}
 
 	err := tx.checkSafety(before)
+	if err == nil {
+		err = tx.checkDestinations(before)
+	}
+
 	tx.recordPacedRules(before)
 	tx.recordUndrains(before)
 	return err

@@ -25,6 +25,7 @@ func recordAudit(was, is *policy.State, c *Change, body Body, byEndpoint map[str
 	e := auditlog.Entry{
 		Index: is.Index, Clock: is.Clock, Actor: c.Actor, From: c.From, Request: c.Request, Kind: k.name, Object: k.subject(body), Reason: c.Reason, Override: c.Override,
 	}
+	e.Forced = was.Feature >= feature.ForcedDrains && isForced(body)
 	if k.name == "oidc.put" && was.Feature >= feature.Grants {
 		e.Object = oidcTable.prefix
 	}

@@ -42,12 +42,17 @@ type PutControl struct {
 
 	// Reboot asks for a sidecar's drain of its server, which takes only Target from this change. It needs feature.Reboots.
 	Reboot bool `json:"reboot,omitempty"`
+
+	// Force exempts a drain from [CheckDestinations], and from nothing else. It needs feature.ForcedDrains.
+	Force bool `json:"force,omitempty"`
 }
 
 // level returns the feature level that the control needs.
 func (b PutControl) level() int {
 	level := policy.TargetFeature(b.Target)
 	switch {
+	case b.Force:
+		return feature.ForcedDrains
 	case b.Reboot:
 		return feature.Reboots
 	case b.UntilBelow != "" || b.Floor != 0:
@@ -186,6 +191,8 @@ func (b *PutControl) validate(reason string) error {
 		return apierr.Errorf(apierr.Invalid, "cannot set a share on a whole service, because its clients have nowhere else to go (a share sends some of a target's clients elsewhere); set it on a region, pool or endpoint")
 	case b.GiveWay && b.Action != policy.Drain:
 		return apierr.Errorf(apierr.Invalid, "remove giveWay from this %s, because only a drain can give way: the option lets a drained target keep serving when nothing else is available", b.Action)
+	case b.Force && b.Action != policy.Drain && b.Action != policy.Share:
+		return apierr.Errorf(apierr.Invalid, `the key "force" applies only to a drain or a share, not to %s`, b.Action)
 	case b.Ramp != nil && b.Action != policy.Drain && b.Action != policy.Share:
 		return apierr.Errorf(apierr.Invalid, `a %s takes effect immediately; only drains and shares can have a ramp (a schedule that moves traffic in steps), so remove the "ramp" setting`, b.Action)
 	}

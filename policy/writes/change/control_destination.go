@@ -7,8 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/writes/safety"
 )
 
-// A person who starts a drain sees its warnings. Nobody sees those of a later step or of a scheduled start, so these wait
-// until the clients have a destination that works.
+// An immediate drain is refused if its clients have no destination that works. Nobody would see the refusal of a later step
+// or of a scheduled start, so these wait until there is one.
 
 // waitsForDestinations reports whether a control is one that must wait.
 func waitsForDestinations(s *policy.State, c *policy.Control) bool {

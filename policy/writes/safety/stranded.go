@@ -15,7 +15,6 @@ func StrandedService(s *policy.State, c policy.Control, recovered bool) string {
 	without.Controls.Delete(c.ID)
 
 	c.Phase, c.Ramp, c.AwaitsDestination = policy.InForce, nil, false
-	ck := checker{before: stateView{&without, true}, after: stateView{s.WithControls([]policy.Control{c}), true}}
 
 	var assume whatif.Assumption
 	if recovered {
@@ -26,6 +25,23 @@ func StrandedService(s *policy.State, c policy.Control, recovered bool) string {
 		assume = whatif.Statuses(statuses)
 	}
 
+	// The leader asks every second while a control waits, and the reason seldom changes.
+	var likely string
+	if c.Why.GetCode() == message.NoDestination && len(c.Why.Args) > 0 {
+		likely = c.Why.Args[0]
+	}
+	return stranded(&without, s.WithControls([]policy.Control{c}), assume, likely)
+}
+
+// StrandedBetween is like [StrandedService] for two states that differ only in their controls.
+func StrandedBetween(was, is *policy.State) string {
+	var measured whatif.Assumption
+	return stranded(was, is, measured, "")
+}
+
+// stranded implements StrandedService and StrandedBetween. It tries the service likely first, if there is one.
+func stranded(was, is *policy.State, assume whatif.Assumption, likely string) string {
+	ck := checker{before: stateView{was, true}, after: stateView{is, true}}
 	rate := func(a *whatif.Answer) (harm, bool) {
 		if a.IPv4Only {
 			return harm{}, true
@@ -33,17 +49,13 @@ func StrandedService(s *policy.State, c policy.Control, recovered bool) string {
 		return ck.after.rateHealth(a)
 	}
 
-	before, after := newRating(ck.before.State, assume, rate), newRating(ck.after.State, assume, rate)
-
-	// The leader asks every second while a control waits, and the reason seldom changes.
-	if c.Why.GetCode() == message.NoDestination && len(c.Why.Args) > 0 {
-		if o := s.Services.Ref(c.Why.Args[0]); o != nil && len(ck.worseOff(&o.Spec, before, after)) > 0 {
-			return c.Why.Args[0]
-		}
+	before, after := newRating(was, assume, rate), newRating(is, assume, rate)
+	if o := is.Services.Ref(likely); o != nil && len(ck.worseOff(&o.Spec, before, after)) > 0 {
+		return likely
 	}
 
 	takesFrom, isSick := ck.takesFrom(), ck.after.sickness()
-	for id, o := range s.Services.Refs {
+	for id, o := range is.Services.Refs {
 		if takesFrom(&o.Spec) && isSick(&o.Spec) && len(ck.worseOff(&o.Spec, before, after)) > 0 {
 			return id
 		}

@@ -196,7 +196,7 @@ func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 			Kind: "cluster", Tone: tone, Summary: summary, Cause: cause, Next: next, Command: "meridian cluster status", Manual: manualCutOff})
 	}
 
-	frozen, alone := "it still answers DNS, but takes no changes", "it still answers DNS, and fails over by itself"
+	frozen, alone := "it still answers DNS, but takes no changes except meridian drain --break-glass", "it still answers DNS, and fails over by itself"
 	if slices.ContainsFunc(c.Members, func(m policy.MemberStatus) bool { return m.ID == c.ID && m.Witness }) {
 		frozen, alone = "it is a witness, and takes no changes", "it is a witness, so no client depends on it"
 	}

@@ -32,7 +32,7 @@ function Drain({ target, narrow, service, button }: { target: string; narrow?: b
   const controls = useQuery(get('/controls')).data?.body.items
   const servers = useServers()
   const there = machineTargets(target, servers, useHostnameDrains()).every((t) => controls?.some((c) => c.target === t && c.action === 'drain'))
-  const unsafe = outlook && !outlook.allowed ? servers.inText(outlook.problems.join('; '), 'partName') + (outlook.rules.length > 0 ? '. An admin can override a rule on the Drains page.' : '') : undefined
+  const unsafe = outlook && !outlook.allowed && !outlook.needsForce ? servers.inText(outlook.problems.join('; '), 'partName') + (outlook.rules.length > 0 ? '. An admin can override a rule on the Drains page.' : '') : undefined
   return <ControlAction label="Drain" target={target} narrow={narrow} service={service} button={button} refused={there ? 'This is already drained.' : unsafe} />
 }
 
@@ -79,10 +79,10 @@ export function ControlAction({ label, target, narrow, service, button, refused,
     <ConfirmAction label={label} title={target ? question(plan.action, name) : label} submit={plan.start === 'now' ? verbs[plan.action] : 'Schedule'} needs="operator" button={button}
       refused={refused} incomplete={!target || loading || rejected || Object.keys(mistakes).length > 0} run={(reason) => make.mutateAsync(reason)}
       does={(reason) => ({ curl: { method: 'POST', ...callOf(reason) }, cli: targets.length === 1 ? commandOf(current().request, reason) : undefined })}
-      onOpen={() => { setPlan(plainDrain); setRejected(false); setNarrowed(narrow ? { of: target, to: target } : undefined); onOpen?.() }}>
+      onOpen={() => { setPlan(plainDrain); setRejected(false); make.reset(); setNarrowed(narrow ? { of: target, to: target } : undefined); onOpen?.() }}>
       {children}
       {servers.of(target) && <Scope target={target} only={only} narrow={(to) => setNarrowed({ of: target, to })} />}
-      {target && <Outlook {...{ targets, service, plan, mistakes, setRejected }} change={(next) => setPlan((old) => ({ ...old, ...next }))} />}
+      {target && <Outlook {...{ targets, service, plan, mistakes, setRejected }} refusal={make.error} change={(next) => setPlan((old) => ({ ...old, ...next }))} />}
     </ConfirmAction>
   )
 }

@@ -1,4 +1,4 @@
-import { Alert, Text } from '@mantine/core'
+import { Alert, Checkbox, Text } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
 import { useEffect } from 'react'
@@ -8,7 +8,7 @@ import { serverTime } from '../api/clock'
 import { problemOf } from '../api/problem'
 import { useServers } from '../api/servers'
 import { ControlOptions, type OptionProps } from './ControlOptions'
-import { type ControlPlan, type Request, requestOf } from './controlPlan'
+import { type ControlPlan, type Request, canRamp, requestOf } from './controlPlan'
 import { DrainMoves } from './DrainMoves'
 import { ErrorBox } from './ErrorBox'
 import { LoadLines, besidesLoads } from './LoadBars'
@@ -19,6 +19,7 @@ import { useNow } from './Time'
 interface Props extends OptionProps {
   targets: string[]
   service?: string
+  refusal: unknown // of the request itself, which judges all targets together
   setRejected: (rejected: boolean) => void
 }
 
@@ -73,7 +74,7 @@ function useRehearsal(targets: string[], plan: ControlPlan) {
 }
 
 /** The options of a control, the clients that it would move, and the loads and warnings that would result. */
-export default function DrainOutlook({ targets, service, plan, change, mistakes, setRejected }: Props) {
+export default function DrainOutlook({ targets, service, plan, change, mistakes, refusal, setRejected }: Props) {
   const { result, error, assume, rejected } = useRehearsal(targets, plan)
   useEffect(() => setRejected(rejected), [rejected, setRejected])
   const servers = useServers()
@@ -81,6 +82,7 @@ export default function DrainOutlook({ targets, service, plan, change, mistakes,
   const outages = result?.outages ?? []
   const forecast = result?.capacity
   const warnings = besidesLoads(result?.warnings ?? [], forecast).filter((w) => !outages.includes(w))
+  const needsForce = [error, refusal].some((e) => !!e && problemOf(e).code === 'needs-force')
   return (
     <>
       {outages.length > 0 && (
@@ -103,6 +105,15 @@ export default function DrainOutlook({ targets, service, plan, change, mistakes,
       )}
       <ControlOptions plan={plan} change={change} mistakes={mistakes} />
       <ErrorBox error={error} />
+      {canRamp(plan.action) && (plan.force || needsForce) && (
+        <Checkbox
+          color="red"
+          label="Force it, although clients may fail"
+          description="The audit log records it."
+          checked={plan.force}
+          onChange={(e) => change({ force: e.currentTarget.checked })}
+        />
+      )}
       <OverrideRules error={error} chosen={plan.override} set={(override) => change({ override })} />
     </>
   )

@@ -22,7 +22,8 @@ test.each<[Partial<ControlPlan>, string]>([
     { start: 'time', time: '2026-01-02T04:00', end: 'other', duration: '3 days' },
     'drain region/eu --in 3600s --for 3d',
   ],
-  [{ action: 'force-up', pace: 'even', giveWay: true }, 'force up region/eu'],
+  [{ force: true }, 'drain region/eu --force'],
+  [{ action: 'force-up', pace: 'even', giveWay: true, force: true }, 'force up region/eu'],
 ])('%j is meridian %s', (plan, command) => {
   expect(commandOf(read(plan).request, '')).toBe(command)
 })

@@ -20,6 +20,7 @@ export interface ControlPlan {
   end: string // a duration, 'other' for `duration`, or '' for never
   duration: string
   giveWay: boolean
+  force: boolean
   override: string[]
 }
 
@@ -40,6 +41,7 @@ export const plainDrain: ControlPlan = {
   end: '',
   duration: '',
   giveWay: false,
+  force: false,
   override: [],
 }
 
@@ -110,6 +112,7 @@ export function requestOf(target: string, plan: ControlPlan, now: number): { req
   }
   if (plan.end) request.expiresIn = plan.end === 'other' ? duration('duration') : plan.end
   if (plan.giveWay && plan.action === 'drain') request.giveWay = true
+  if (plan.force && canRamp(plan.action)) request.force = true
   if (plan.override.length > 0) request.override = plan.override
   return { request, mistakes }
 }
@@ -131,6 +134,7 @@ export function commandOf(r: Request, reason: string): string {
     flags('in', r.startsIn),
     flags('for', r.expiresIn),
     r.giveWay ? ' --give-way' : '',
+    r.force ? ' --force' : '',
     flags('override', ...(r.override ?? [])),
     because(reason),
   ].join('')

@@ -41,6 +41,17 @@ func AddAlarms(s *policy.State, leader string, replies []reply, a *policy.Alarms
 	}
 }
 
+// Possible reports whether some voters serve more than one region.
+func Possible(voters []policy.Member) bool {
+	regions := map[string]bool{}
+	for _, m := range voters {
+		if isSite(m) {
+			regions[m.Region] = true
+		}
+	}
+	return len(regions) > 1
+}
+
 // heardBy returns the leader with a label, and the replies of the voting nameservers that report to it. It returns none
 // without the leader's view.
 func heardBy(leader string, replies []reply) (m policy.Member, heard []reply) {

@@ -53,6 +53,24 @@ func (svc *Service) Following(ctx context.Context) (ids []string) {
 	return ids
 }
 
+// Splits returns the alarms about regions that have lost each other. A drain waits for it, so it asks only the voters, and
+// only if they could be split.
+func (svc *Service) Splits(ctx context.Context) []policy.Alarm {
+	s, leader := svc.State(), svc.Leaders.LeaderLabel()
+	voters := find.Voters(s, "")
+	if leader == "" || !split.Possible(voters) {
+		return nil
+	}
+
+	own := func(context.Context) (rpc.StatusReply, error) { return svc.reply(rpc.StatusRequest{}), nil }
+	replies := rpc.Broadcast(ctx, svc.Peers, voters, siteTimeout, rpc.CallStatus, rpc.StatusRequest{}, own)
+	svc.addDistantViews(ctx, replies)
+
+	var found policy.Alarms
+	split.AddAlarms(s, leader, replies, &found)
+	return found.Coded
+}
+
 // A survey holds what other servers have said for one cluster status.
 type survey struct {
 	ages        map[string]units.Duration // of the members' latest reports, by ID

@@ -119,6 +119,7 @@ function One({ entry, first }: { entry: Entry; first: number }) {
         <div><dt>Reason</dt><dd>{entry.reason || 'none given'}</dd></div>
         {entry.revision && <div><dt>Revision</dt><dd><Revision entry={entry} first={first} className="num" /></dd></div>}
         {entry.override?.length ? <div><dt>Safety rules overridden</dt><dd className="mono">{entry.override.join(', ')}</dd></div> : null}
+        {entry.forced && <div><dt>Forced</dt><dd>yes</dd></div>}
         {entry.request && <div><dt>Idempotency-Key</dt><dd className="mono">{entry.request}</dd></div>}
         <div><dt>Raft index</dt><dd className="num">{entry.index}</dd></div>
       </dl>

@@ -152,7 +152,7 @@ export function DrillForm() {
   const cron = textOf(valueAt(plan, '/schedule/cron'))
   const unsafe =
     useQuery(get('/safety')).data?.body.targets?.filter(
-      (t) => !t.allowed && listOf(plan.evacuate).includes(t.target),
+      (t) => !t.allowed && !t.needsForce && listOf(plan.evacuate).includes(t.target),
     ) ?? []
   const pace: Spec[] = [
     ramp(choices),
