@@ -10,31 +10,37 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/model/auditlog"
 	"github.com/meridian-gtm/meridian/policy/writes/backup"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// BackupKeys knows what a cluster's backups are and were sealed with.
-type BackupKeys interface {
-	// Passphrases returns the backups' passphrase in a state, and those that it has replaced.
-	Passphrases(s *policy.State) (current string, retired []string, err error)
-	// UnsealRetired decrypts a value with the cluster keys that rekeys have replaced.
-	UnsealRetired(s *policy.State, name string, sealed []byte) ([]byte, error)
-}
-
 // errRetiredPassphrase rejects the use of a replaced passphrase for new backups.
 var errRetiredPassphrase = apierr.Errorf(apierr.Invalid, "the cluster has replaced this passphrase, so others may know it, and it only opens old backups; use another one")
 
-// passphrases calls [BackupKeys.Passphrases], if the server has BackupKeys.
-func (s *server) passphrases(state *policy.State) (current string, retired []string, err error) {
-	if s.cfg.BackupKeys == nil {
-		return "", nil, nil
+// ShowPassphrase returns the cluster's backup passphrase. The last surviving node must be able to show it, so the node's
+// own log is the fallback for the audit entry.
+func (s *server) ShowPassphrase(c *gin.Context) {
+	state := s.cfg.Node.State()
+	current, _, err := s.cfg.Node.Passphrases(state)
+	var note change.Change
+	if err == nil {
+		note, err = s.newChange(c, "", "", nil)
 	}
-	return s.cfg.BackupKeys.Passphrases(state)
+	if err == nil {
+		note.Body = change.ShowPassphrase{OldKeys: len(state.Cluster.OldKeys)}
+		err = s.auditRead(c, note, auditlog.LocalPassphrase)
+	}
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	s.writeJSON(c, http.StatusOK, api.Passphrase{Passphrase: current})
 }
 
-// PutPassphrase changes the passphrase of the scheduled backups on all nodes.
+// PutPassphrase changes the cluster's backup passphrase.
 func (s *server) PutPassphrase(c *gin.Context, params api.PutPassphraseParams) {
 	var in api.PassphraseWrite
 	var ch change.Change
@@ -43,6 +49,7 @@ func (s *server) PutPassphrase(c *gin.Context, params api.PutPassphraseParams) {
 		ch, err = s.newChange(c, "", params.IdempotencyKey, nil) // a hash in the audit log would allow guessing
 	}
 	if err == nil {
+		in.Passphrase = strings.TrimPrefix(in.Passphrase, backup.ByteOrderMark) // the CLI of 0.9.0 sends it
 		ch.Body, err = s.passphraseChange(in.Passphrase)
 	}
 	if err != nil {
@@ -56,7 +63,7 @@ func (s *server) PutPassphrase(c *gin.Context, params api.PutPassphraseParams) {
 	}
 
 	written := s.awaitPublication(c, out)
-	if current, _, _ := s.passphrases(s.cfg.Node.State()); out.Replayed && current != "" && current != in.Passphrase {
+	if current, _, _ := s.cfg.Node.Passphrases(s.cfg.Node.State()); out.Replayed && current != "" && current != in.Passphrase {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "an earlier request had this Idempotency-Key, and this node has another passphrase; try again with a new key"))
 		return
 	}
@@ -76,7 +83,7 @@ func (s *server) passphraseChange(text string) (change.Body, error) {
 	}
 
 	state := s.cfg.Node.State()
-	current, retired, err := s.passphrases(state)
+	current, retired, err := s.cfg.Node.Passphrases(state)
 	if err != nil {
 		return nil, err
 	}

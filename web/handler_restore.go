@@ -1,12 +1,9 @@
 package web
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -41,7 +38,7 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 
 	var warnings []string
 	if err == nil {
-		warnings, err = s.resealCredentials(from, h, opener, options.RestoresAccess(state))
+		warnings, err = s.resealCredentials(from, h, opener, options.RestoresAccess(state), params)
 	}
 
 	var ch change.Change
@@ -228,114 +225,3 @@ func validateBackupZones(from, state *policy.State) error {
 
 // maxBackupProblems is the number of errors after which validateBackupZones stops.
 const maxBackupProblems = 20
-
-// resealCredentials re-encrypts a backup's credentials with this cluster's key and returns warnings. If one cannot be
-// decrypted, the cluster's current value of that name stays. Without such a value, an undecryptable secret fails the
-// restore, because monitors need it. Users and tokens are included only if access is set.
-func (s *server) resealCredentials(from *policy.State, h backup.Header, opener backupOpener, access bool) ([]string, error) {
-	node := s.cfg.Node
-	if node.State().Cluster.Rekey != nil { // the restore leaves them out
-		from.Cluster.JoinKeys = nil
-	}
-
-	current := change.Credentials(node.State())
-	all := change.Credentials(from)
-	var unreadable unreadableCredentials
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		kind, id, isAccess := strings.Cut(name, "/")
-		if isAccess && !access {
-			continue
-		}
-
-		value, err := opener.open(name, all[name])
-		now, found := current[name]
-		switch {
-		case err == nil:
-		case opener.unlocked:
-			return nil, errWrongPassphrase
-		case found:
-			all[name] = now
-			if kind != "join" { // the same token has the same join key, so nothing is lost
-				unreadable.kept = append(unreadable.kept, name)
-			}
-			continue
-		case !isAccess:
-			unreadable.secrets = append(unreadable.secrets, name)
-			continue
-		case kind == "user":
-			unreadable.users = append(unreadable.users, id)
-			value = nil // no password matches an empty hash
-		default:
-			unreadable.tokens = append(unreadable.tokens, id)
-			delete(all, name)
-			continue
-		}
-
-		if before, err := node.Open(name, now); found && err == nil && bytes.Equal(before, value) {
-			all[name] = now
-		} else if all[name], err = node.Seal(name, value); err != nil {
-			return nil, err
-		}
-	}
-
-	if len(unreadable.secrets) > 0 {
-		return nil, unreadable.secretsError(h)
-	}
-
-	change.Reseal(from, all)
-	change.DropOldKeys(from, node.State(), access)
-	lostKeys, err := change.ResealKeys(from, func(name string, sealed []byte) ([]byte, error) {
-		switch value, err := opener.open(name, sealed); {
-		case err == nil:
-			return node.Seal(name, value)
-		case h.Lock != nil:
-			return nil, apierr.Errorf(apierr.Invalid, "the backup's DNSSEC or TSIG keys need its passphrase, which is missing or wrong; nothing was changed. "+
-				"Use --passphrase-file, or see /docs/operate/backup#if-the-passphrase-is-lost")
-		}
-		return nil, nil
-	})
-	if err != nil {
-		return nil, err
-	}
-
-	warnings := append([]string{}, lostKeys...)
-	return append(warnings, unreadable.warnings()...), nil
-}
-
-// unreadableCredentials lists the credentials of a backup that cannot be decrypted.
-type unreadableCredentials struct {
-	kept    []string // the cluster's current value stays
-	secrets []string // the cluster has no value, so the restore fails
-	users   []string // restored without a password
-	tokens  []string // restored without a join key
-}
-
-// secretsError returns the error for the secrets, with advice that suits the backup's header.
-func (u *unreadableCredentials) secretsError(h backup.Header) error {
-	why := "they are encrypted with the key of cluster " + h.Cluster + ". Use a backup with a passphrase, which works on any cluster"
-	if h.Lock != nil {
-		why = "they are protected by a passphrase. Provide it with --passphrase-file or X-Passphrase"
-	}
-
-	return apierr.Errorf(apierr.Conflict, "cannot decrypt the backup's secrets %s: %s. Or set these secrets yourself with meridian secret set NAME, then restore again. Nothing was changed",
-		strings.Join(u.secrets, ", "), why)
-}
-
-// warnings describes the credentials that do not fail the restore.
-func (u *unreadableCredentials) warnings() []string {
-	var warnings []string
-	for _, w := range []struct {
-		names []string
-		text  string
-	}{
-		{u.kept, "%s: cannot decrypt the value in the backup, so the current value stays"},
-		{u.users, "%s: cannot decrypt the password in the backup; this user cannot log in until an admin sets a new one (meridian user passwd NAME)"},
-		{u.tokens, "%s: cannot decrypt the join key in the backup; the token works for the API, but nodes cannot join with it"},
-	} {
-		for _, name := range w.names {
-			warnings = append(warnings, fmt.Sprintf(w.text, name))
-		}
-	}
-
-	return warnings
-}

@@ -128,7 +128,7 @@ func TestRestoreCredentials(t *testing.T) {
 	// Without the passphrase, the operator sets the secrets first, and users need new passwords.
 	n = newRig(t)
 	n.send("PUT", "/secrets/probe", `{"value":"new"}`).wantStatus(201)
-	w := strings.Join(decode[api.ConfigResult](n.restore("", backup).wantStatus(200)).Warnings, "\n")
+	w := strings.Join(decode[api.ConfigResult](n.restore("?withoutKeys=true", backup).wantStatus(200)).Warnings, "\n")
 	if !strings.Contains(w, "probe: cannot decrypt the value") || !strings.Contains(w, "anna: cannot decrypt the password") {
 		t.Errorf("it warns of %s", w)
 	}

@@ -110,6 +110,12 @@ type Node interface {
 	// Open decrypts a value that Seal encrypted under the same name.
 	Open(name string, sealed []byte) ([]byte, error)
 
+	// UnsealRetired decrypts a value with the cluster keys that rekeys have replaced in a state.
+	UnsealRetired(s *policy.State, name string, sealed []byte) ([]byte, error)
+
+	// Passphrases returns the cluster's backup passphrase in a state, and those that it has replaced.
+	Passphrases(s *policy.State) (current string, retired []string, err error)
+
 	// GenerateKey generates a DNSSEC key pair.
 	GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte, err error)
 

@@ -3915,8 +3915,7 @@ paths:
         It excludes members and measurements.
         The node backs up its own state, so no leader is needed.
         The download is recorded in the audit log or, if that fails, in the node's own log.
-        Credentials are encrypted with the cluster's key, or with a passphrase if you give one.
-        Another cluster can decrypt them only with a passphrase.
+        Credentials are encrypted with the passphrase that you give, or else with the cluster's. Another cluster needs it to restore them.
       parameters:
         - {name: history, in: query, description: 'Include the audit log, revisions and drill reports.', schema: {type: boolean, default: false}}
         - {$ref: '#/components/parameters/X-Passphrase'}
@@ -3928,13 +3927,28 @@ paths:
           content: {application/octet-stream: {schema: {type: string, format: binary}}}
         default: {$ref: '#/components/responses/Refused'}
   /backup/passphrase:
+    post:
+      operationId: showPassphrase
+      tags: [history]
+      x-role: admin
+      x-class: cluster
+      summary: Read the cluster's backup passphrase
+      description: |
+        It encrypts every backup that has no passphrase of its own. No leader is needed.
+        The request is recorded in the audit log or, if that fails or the feature level is below 21, in the node's own log.
+      parameters: [{$ref: '#/components/parameters/X-Reason'}]
+      responses:
+        '200':
+          description: The passphrase.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Passphrase'}}}
+        default: {$ref: '#/components/responses/Refused'}
     put:
       operationId: putPassphrase
       tags: [history]
       x-role: admin
-      summary: Change the passphrase of scheduled backups
+      summary: Change the cluster's backup passphrase
       description: |
-        Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+        Each voter takes a backup, and updates its generated passphrase file if it has one. A hand-written passphrase stays.
         The previous passphrase then only opens old backups. Needs feature level 17.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
       requestBody:
@@ -3964,12 +3978,14 @@ paths:
         A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
         That includes its controls, the real failovers that made them, and its open pages. `todo` then lists what is left to do.
 
-        The cluster opens its own old backups with the keys and passphrases that it has replaced.
+        The cluster opens its own backups with its passphrase, and with the keys and passphrases that it has replaced.
+        A restore that would lose keys or passwords is refused, also as a dry run, unless `withoutKeys` is set.
         After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.
       parameters:
         - {name: dryRun, in: query, description: Preview the change without applying it., schema: {type: boolean, default: false}}
         - {name: access, in: query, description: 'Also restore tokens, users and OIDC settings. Those created since the backup stay.', schema: {type: boolean, default: false}}
         - {name: skipAccess, in: query, description: 'Leave out tokens, users, TSIG keys and OIDC settings even on a new cluster, which needs feature level 17.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}}
+        - {name: withoutKeys, in: query, description: 'Go ahead although DNSSEC, TSIG or join keys or passwords of the backup are lost.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}}
         - {name: controls, in: query, description: 'Bring back the backup''s drains and other controls in a running cluster, even if they have been ended since. A new cluster always gets them. A gradual control stays at the step it had reached. Expired controls, and those from drills, are not restored.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}}
         - {name: force, in: query, description: 'Allow deleting more than 10 objects or 20% of a kind, whichever is larger.', schema: {type: boolean, default: false}}
         - {$ref: '#/components/parameters/X-Passphrase'}
@@ -7237,7 +7253,7 @@ components:
         silent: {type: boolean, description: Whether it has failed to answer this node.}
         takesBackups: {type: boolean, description: Whether it takes scheduled backups.}
         backup: {type: string, description: 'Its newest backup file, if that was written after the latest rekey.'}
-        passphraseFile: {type: string, description: 'Its file with the passphrase of the cluster, which a rekey changes. Absent if the node has its own passphrase, or none.'}
+        passphraseFile: {type: string, description: 'Its file with the passphrase of the cluster, which a rekey changes. Absent if the node has its own passphrase, or no such file.'}
       examples: [{"id": "6f1c", "node": "ns1", "role": "voter", "cluster": "192.0.2.53:7300", "silent": false}]
     Exposure:
       type: object
@@ -8573,7 +8589,7 @@ components:
       required: [at, kind, call]
       properties:
         at: {type: string, format: date-time, description: 'The time, by the node''s clock.'}
-        kind: {type: string, enum: [refused, break-glass, backup], description: 'A rejected request, a break-glass action, or a backup that is not in the audit log of the cluster.'}
+        kind: {type: string, enum: [refused, break-glass, backup, passphrase], description: 'A rejected request, a break-glass action, or a backup or a reading of its passphrase that is not in the audit log of the cluster.'}
         actor: {type: string, description: 'The caller, if known.', examples: [break-glass/ns1]}
         actorName: {type: string, description: 'The name of the token, if the actor is one.', examples: [ci]}
         call: {type: string, description: Method and path., examples: [POST /api/v1/controls]}
@@ -9953,9 +9969,16 @@ components:
         takenAt: {type: string, format: date-time, description: When it was written.}
         current: {type: boolean, description: 'It was written after the latest rekey had ended, and with the present passphrase.'}
         generation: {type: integer, description: How many rekeys had ended when it was written.}
-        passphrase: {type: string, description: 'The kind of passphrase: `cluster`, `own` (hand-written), `retired` (replaced, but still in use), `none` or `unknown`.'}
-        passphraseFile: {type: string, description: The path of the passphrase on the node.}
+        passphrase: {type: string, description: 'The kind of passphrase: `cluster`, `own` (hand-written), `retired` (replaced, but still in use), `none` (only in 0.9.0) or `unknown`.'}
+        passphraseFile: {type: string, description: 'The path of the passphrase on the node, if node.yaml names one.'}
       examples: [{"file": "/var/lib/meridian/backups/ns1-20260102T030405Z.backup", "takenAt": "2026-01-02T03:04:05Z", "current": true, "passphrase": "cluster"}]
+    Passphrase:
+      type: object
+      description: The cluster's backup passphrase.
+      required: [passphrase]
+      properties:
+        passphrase: {type: string, description: Keep a copy away from the nodes and the backups.}
+      examples: [{"passphrase": "correct horse battery staple"}]
     PassphraseWrite:
       type: object
       description: A new passphrase for backups.

@@ -65,7 +65,7 @@ var neverBehindReads = regexp.MustCompile(`^(` + strings.Join([]string{
 	`GET /(cluster|status|stats|queries|transfers|notifications(/deliveries)?|incidents.*|health/.*|.*/availability)`,
 	`GET /(drafts/{id}|.*preflight|.*/failover|revisions/.*)`,
 	`PUT /(observations|load|latency|signals/{name})`,
-	`POST /(sidecar/.*|beacons|cluster/(step-down|confirm-stopped)|drills.*|health/.*|notifications/{name}/test|zones/{zone}/dnssec/export)`,
+	`POST /(sidecar/.*|beacons|backup/passphrase|cluster/(step-down|confirm-stopped)|drills.*|health/.*|notifications/{name}/test|zones/{zone}/dnssec/export)`,
 	`DELETE /(signals/{name}|cluster/members/{node})`,
 }, "|") + `)$`)
 

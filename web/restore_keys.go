@@ -2,6 +2,7 @@ package web
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/gin-gonic/gin"
 
@@ -41,10 +42,11 @@ func (s *server) openBackup(c *gin.Context, state, from *policy.State, h backup.
 	return o, err
 }
 
-// openWithClusterKeys returns the opener for a backup without a passphrase. One from the middle of a rekey needs two keys.
+// openWithClusterKeys returns the opener for a backup without a passphrase, as releases up to 0.9.0 wrote it.
+// One from the middle of a rekey needs two keys.
 func (s *server) openWithClusterKeys(state, from *policy.State) backupOpener {
-	keys := s.cfg.BackupKeys
-	if keys == nil || len(state.Cluster.OldKeys) == 0 {
+	keys := s.cfg.Node
+	if len(state.Cluster.OldKeys) == 0 {
 		return backupOpener{open: s.cfg.Node.Open}
 	}
 
@@ -64,16 +66,19 @@ func (s *server) openWithClusterKeys(state, from *policy.State) backupOpener {
 	return o
 }
 
-// unlockBackup returns the opener for a backup with a passphrase. It also tries the cluster's retired passphrases, unless
-// the caller has given one that is not the cluster's: a test of a wrong passphrase must fail.
+// unlockBackup returns the opener for a backup with a passphrase. It also tries the cluster's present and retired
+// passphrases, unless the caller has given one that is not the cluster's: a test of a wrong passphrase must fail.
 func (s *server) unlockBackup(c *gin.Context, state, from *policy.State, h backup.Header, given string) (backupOpener, error) {
-	current, retired, _ := s.passphrases(state) // without them, the right passphrase still works
+	current, retired, _ := s.cfg.Node.Passphrases(state) // without them, the right passphrase still works
 	var candidates []string
 	if given != "" {
-		candidates = []string{given}
+		candidates = backup.Spellings(given)
 	}
-	if h.Cluster == state.Cluster.ID && (given == "" || given == current) {
-		candidates = append(candidates, retired...)
+	if h.Cluster == state.Cluster.ID && current != "" && (given == "" || given == current) {
+		candidates = nil
+		for _, text := range append([]string{current}, retired...) {
+			candidates = append(candidates, backup.Spellings(text)...)
+		}
 	}
 
 	if len(candidates) > 0 {
@@ -92,6 +97,7 @@ func (s *server) unlockBackup(c *gin.Context, state, from *policy.State, h backu
 			return backupOpener{}, err
 		}
 
+		text = strings.TrimPrefix(text, backup.ByteOrderMark)
 		o := backupOpener{open: key.Open, unlocked: true, retired: slices.Contains(retired, text)}
 		switch fits, known := keyFits(key, from, h); {
 		case !known && given == "":
@@ -100,7 +106,7 @@ func (s *server) unlockBackup(c *gin.Context, state, from *policy.State, h backu
 			o.warnings = []string{"the passphrase was not checked, because this backup from an earlier version has nothing encrypted; test a new backup"}
 		case !fits:
 			continue
-		case text != given:
+		case o.retired && (given == "" || given == current):
 			o.warnings = []string{"the backup has an earlier passphrase, which this cluster has kept; the present one does not open it on another cluster"}
 		}
 		return o, nil

@@ -23,7 +23,7 @@ import (
 
 // A rig serves the API of an in-memory node on a loopback port.
 type rig struct {
-	backupKeys web.BackupKeys
+	served web.Node // if set, the server gets this in place of node
 
 	t         *testing.T
 	node      *webtest.Node
@@ -51,7 +51,7 @@ func (r *rig) serve() {
 	log := slog.New(slog.NewTextHandler(r.logs, &slog.HandlerOptions{Level: slog.LevelInfo}))
 	began := time.Now()
 	now := func() time.Time { return webtest.Start.Add(time.Since(began)) } // close to the state's clock, so that sessions do not expire
-	h := web.New(web.Config{Node: r.node, Log: log, Registry: prometheus.NewRegistry(), Now: now, Version: "v0.7.0", Incidents: oneIncident{}, BackupKeys: r.backupKeys, Splits: r.splits})
+	h := web.New(web.Config{Node: cmp.Or(r.served, web.Node(r.node)), Log: log, Registry: prometheus.NewRegistry(), Now: now, Version: "v0.7.0", Incidents: oneIncident{}, Splits: r.splits})
 
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -275,6 +275,7 @@ var examples = map[string]example{
 	"rollback":          {path: "/revisions/3/rollback", before: sendStep("PUT", "/regions/sa", `{"name":"sa"}`)},
 	"getDebugArchive":   {path: "/debug?seconds=1"},
 	"putPassphrase":     {path: "/backup/passphrase", body: `{"passphrase":"correct horse battery"}`},
+	"showPassphrase":    {path: "/backup/passphrase"},
 	"createBackup":      {path: "/backup?history=true"},
 	"restore":           {path: "/restore?access=true", body: sampleBackup(), media: "application/octet-stream"},
 	"listAudit":         {path: "/audit?limit=1"},

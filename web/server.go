@@ -56,8 +56,6 @@ type Config struct {
 	UnderChart bool                 // the node is a pod of the Helm chart, which has no sudo
 	Edge       bool                 // the node is an edge, and refuses reports from access logs and sidecars
 
-	BackupKeys BackupKeys // nil if no key or passphrase counts as retired
-
 	Manual http.Handler // serves /docs and the paths below it; may be nil
 
 	MetricsNeedToken bool             // require a token for /metrics even from this machine

@@ -324,6 +324,7 @@ const (
 const (
 	NodeActKindBackup     NodeActKind = "backup"
 	NodeActKindBreakGlass NodeActKind = "break-glass"
+	NodeActKindPassphrase NodeActKind = "passphrase"
 	NodeActKindRefused    NodeActKind = "refused"
 )
 
@@ -978,10 +979,10 @@ type BackupStatus struct {
 	// Generation How many rekeys had ended when it was written.
 	Generation int `json:"generation,omitempty,omitzero"`
 
-	// Passphrase The kind of passphrase: `cluster`, `own` (hand-written), `retired` (replaced, but still in use), `none` or `unknown`.
+	// Passphrase The kind of passphrase: `cluster`, `own` (hand-written), `retired` (replaced, but still in use), `none` (only in 0.9.0) or `unknown`.
 	Passphrase string `json:"passphrase"`
 
-	// PassphraseFile The path of the passphrase on the node.
+	// PassphraseFile The path of the passphrase on the node, if node.yaml names one.
 	PassphraseFile string `json:"passphraseFile,omitempty,omitzero"`
 
 	// TakenAt When it was written.
@@ -5982,7 +5983,7 @@ type NodeAct struct {
 	// Examples: POST /api/v1/controls
 	Call string `json:"call"`
 
-	// Kind A rejected request, a break-glass action, or a backup that is not in the audit log of the cluster.
+	// Kind A rejected request, a break-glass action, or a backup or a reading of its passphrase that is not in the audit log of the cluster.
 	Kind NodeActKind `json:"kind"`
 
 	// Missed The number of earlier rejections dropped because there were too many.
@@ -5999,7 +6000,7 @@ type NodeAct struct {
 	Text string `json:"text,omitempty,omitzero"`
 }
 
-// NodeActKind A rejected request, a break-glass action, or a backup that is not in the audit log of the cluster.
+// NodeActKind A rejected request, a break-glass action, or a backup or a reading of its passphrase that is not in the audit log of the cluster.
 type NodeActKind string
 
 // NodeAudit The node's local audit log.
@@ -6440,6 +6441,14 @@ type ParentSettings struct {
 
 	// Servers The servers of the parent zone, as ADDRESS or ADDRESS:PORT. Defaults to all of its nameservers.
 	Servers []string `json:"servers,omitempty,omitzero"`
+}
+
+// Passphrase The cluster's backup passphrase.
+//
+// Examples: {"passphrase":"correct horse battery staple"}
+type Passphrase struct {
+	// Passphrase Keep a copy away from the nodes and the backups.
+	Passphrase string `json:"passphrase"`
 }
 
 // PassphraseWrite A new passphrase for backups.
@@ -7571,7 +7580,7 @@ type RekeyMember struct {
 	// Node Its label.
 	Node string `json:"node"`
 
-	// PassphraseFile Its file with the passphrase of the cluster, which a rekey changes. Absent if the node has its own passphrase, or none.
+	// PassphraseFile Its file with the passphrase of the cluster, which a rekey changes. Absent if the node has its own passphrase, or no such file.
 	PassphraseFile string `json:"passphraseFile,omitempty,omitzero"`
 
 	// Region Its region.
@@ -11726,6 +11735,14 @@ type CreateBackupParams struct {
 	XPassphrase XPassphrase `json:"X-Passphrase,omitempty,omitzero"`
 }
 
+// ShowPassphraseParams defines parameters for ShowPassphrase.
+type ShowPassphraseParams struct {
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+}
+
 // PutPassphraseParams defines parameters for PutPassphrase.
 type PutPassphraseParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
@@ -12752,6 +12769,9 @@ type RestoreParams struct {
 
 	// SkipAccess Leave out tokens, users, TSIG keys and OIDC settings even on a new cluster, which needs feature level 17.
 	SkipAccess *bool `form:"skipAccess,omitempty" json:"skipAccess,omitempty"`
+
+	// WithoutKeys Go ahead although DNSSEC, TSIG or join keys or passwords of the backup are lost.
+	WithoutKeys *bool `form:"withoutKeys,omitempty" json:"withoutKeys,omitempty"`
 
 	// Controls Bring back the backup's drains and other controls in a running cluster, even if they have been ended since. A new cluster always gets them. A gradual control stays at the step it had reached. Expired controls, and those from drills, are not restored.
 	Controls *bool `form:"controls,omitempty" json:"controls,omitempty"`
@@ -14109,15 +14129,22 @@ type ClientInterface interface {
 	// It excludes members and measurements.
 	// The node backs up its own state, so no leader is needed.
 	// The download is recorded in the audit log or, if that fails, in the node's own log.
-	// Credentials are encrypted with the cluster's key, or with a passphrase if you give one.
-	// Another cluster can decrypt them only with a passphrase.
+	// Credentials are encrypted with the passphrase that you give, or else with the cluster's. Another cluster needs it to restore them.
 	//
 	// Corresponds with POST /backup (the `CreateBackup` operationId).
 	CreateBackup(ctx context.Context, params *CreateBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PutPassphraseWithBody Change the passphrase of scheduled backups
+	// ShowPassphrase Read the cluster's backup passphrase
 	//
-	// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+	// It encrypts every backup that has no passphrase of its own. No leader is needed.
+	// The request is recorded in the audit log or, if that fails or the feature level is below 21, in the node's own log.
+	//
+	// Corresponds with POST /backup/passphrase (the `ShowPassphrase` operationId).
+	ShowPassphrase(ctx context.Context, params *ShowPassphraseParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutPassphraseWithBody Change the cluster's backup passphrase
+	//
+	// Each voter takes a backup, and updates its generated passphrase file if it has one. A hand-written passphrase stays.
 	// The previous passphrase then only opens old backups. Needs feature level 17.
 	//
 	// Takes any type of body and a specified content type.
@@ -14125,9 +14152,9 @@ type ClientInterface interface {
 	// Corresponds with PUT /backup/passphrase (the `PutPassphrase` operationId).
 	PutPassphraseWithBody(ctx context.Context, params *PutPassphraseParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PutPassphrase Change the passphrase of scheduled backups
+	// PutPassphrase Change the cluster's backup passphrase
 	//
-	// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+	// Each voter takes a backup, and updates its generated passphrase file if it has one. A hand-written passphrase stays.
 	// The previous passphrase then only opens old backups. Needs feature level 17.
 	//
 	// Takes a body of the `application/json` content type.
@@ -15464,7 +15491,8 @@ type ClientInterface interface {
 	// A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
 	// That includes its controls, the real failovers that made them, and its open pages. `todo` then lists what is left to do.
 	//
-	// The cluster opens its own old backups with the keys and passphrases that it has replaced.
+	// The cluster opens its own backups with its passphrase, and with the keys and passphrases that it has replaced.
+	// A restore that would lose keys or passwords is refused, also as a dry run, unless `withoutKeys` is set.
 	// After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.
 	//
 	// Takes any type of body and a specified content type.
@@ -17127,8 +17155,7 @@ func (c *Client) BeginOIDC(ctx context.Context, reqEditors ...RequestEditorFn) (
 // It excludes members and measurements.
 // The node backs up its own state, so no leader is needed.
 // The download is recorded in the audit log or, if that fails, in the node's own log.
-// Credentials are encrypted with the cluster's key, or with a passphrase if you give one.
-// Another cluster can decrypt them only with a passphrase.
+// Credentials are encrypted with the passphrase that you give, or else with the cluster's. Another cluster needs it to restore them.
 //
 // Corresponds with POST /backup (the `CreateBackup` operationId).
 func (c *Client) CreateBackup(ctx context.Context, params *CreateBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -17143,9 +17170,27 @@ func (c *Client) CreateBackup(ctx context.Context, params *CreateBackupParams, r
 	return c.Client.Do(req)
 }
 
-// PutPassphraseWithBody Change the passphrase of scheduled backups
+// ShowPassphrase Read the cluster's backup passphrase
 //
-// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+// It encrypts every backup that has no passphrase of its own. No leader is needed.
+// The request is recorded in the audit log or, if that fails or the feature level is below 21, in the node's own log.
+//
+// Corresponds with POST /backup/passphrase (the `ShowPassphrase` operationId).
+func (c *Client) ShowPassphrase(ctx context.Context, params *ShowPassphraseParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewShowPassphraseRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutPassphraseWithBody Change the cluster's backup passphrase
+//
+// Each voter takes a backup, and updates its generated passphrase file if it has one. A hand-written passphrase stays.
 // The previous passphrase then only opens old backups. Needs feature level 17.
 //
 // Takes any type of body and a specified content type.
@@ -17163,9 +17208,9 @@ func (c *Client) PutPassphraseWithBody(ctx context.Context, params *PutPassphras
 	return c.Client.Do(req)
 }
 
-// PutPassphrase Change the passphrase of scheduled backups
+// PutPassphrase Change the cluster's backup passphrase
 //
-// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+// Each voter takes a backup, and updates its generated passphrase file if it has one. A hand-written passphrase stays.
 // The previous passphrase then only opens old backups. Needs feature level 17.
 //
 // Takes a body of the `application/json` content type.
@@ -19902,7 +19947,8 @@ func (c *Client) GetResidual(ctx context.Context, params *GetResidualParams, req
 // A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
 // That includes its controls, the real failovers that made them, and its open pages. `todo` then lists what is left to do.
 //
-// The cluster opens its own old backups with the keys and passphrases that it has replaced.
+// The cluster opens its own backups with its passphrase, and with the keys and passphrases that it has replaced.
+// A restore that would lose keys or passwords is refused, also as a dry run, unless `withoutKeys` is set.
 // After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.
 //
 // Takes any type of body and a specified content type.
@@ -23478,6 +23524,46 @@ func NewCreateBackupRequest(server string, params *CreateBackupParams) (*http.Re
 		}
 
 		req.Header.Set("X-Passphrase", headerParam0)
+
+	}
+
+	return req, nil
+}
+
+// NewShowPassphraseRequest constructs an http.Request for the ShowPassphrase method
+func NewShowPassphraseRequest(server string, params *ShowPassphraseParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/backup/passphrase"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam0)
 
 	}
 
@@ -30247,6 +30333,18 @@ func NewRestoreRequestWithBody(server string, params *RestoreParams, contentType
 		if params.SkipAccess != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "skipAccess", *params.SkipAccess, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.WithoutKeys != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "withoutKeys", *params.WithoutKeys, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -597,6 +597,8 @@ func (e NodeActKind) Valid() bool {
 		return true
 	case NodeActKindBreakGlass:
 		return true
+	case NodeActKindPassphrase:
+		return true
 	case NodeActKindRefused:
 		return true
 	}
@@ -1354,17 +1356,26 @@ type ClientWithResponsesInterface interface {
 	// It excludes members and measurements.
 	// The node backs up its own state, so no leader is needed.
 	// The download is recorded in the audit log or, if that fails, in the node's own log.
-	// Credentials are encrypted with the cluster's key, or with a passphrase if you give one.
-	// Another cluster can decrypt them only with a passphrase.
+	// Credentials are encrypted with the passphrase that you give, or else with the cluster's. Another cluster needs it to restore them.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /backup (the `CreateBackup` operationId).
 	CreateBackupWithResponse(ctx context.Context, params *CreateBackupParams, reqEditors ...RequestEditorFn) (*CreateBackupResponse, error)
 
-	// PutPassphraseWithBodyWithResponse Change the passphrase of scheduled backups
+	// ShowPassphraseWithResponse Read the cluster's backup passphrase
 	//
-	// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+	// It encrypts every backup that has no passphrase of its own. No leader is needed.
+	// The request is recorded in the audit log or, if that fails or the feature level is below 21, in the node's own log.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /backup/passphrase (the `ShowPassphrase` operationId).
+	ShowPassphraseWithResponse(ctx context.Context, params *ShowPassphraseParams, reqEditors ...RequestEditorFn) (*ShowPassphraseResponse, error)
+
+	// PutPassphraseWithBodyWithResponse Change the cluster's backup passphrase
+	//
+	// Each voter takes a backup, and updates its generated passphrase file if it has one. A hand-written passphrase stays.
 	// The previous passphrase then only opens old backups. Needs feature level 17.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -1372,9 +1383,9 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /backup/passphrase (the `PutPassphrase` operationId).
 	PutPassphraseWithBodyWithResponse(ctx context.Context, params *PutPassphraseParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutPassphraseResponse, error)
 
-	// PutPassphraseWithResponse Change the passphrase of scheduled backups
+	// PutPassphraseWithResponse Change the cluster's backup passphrase
 	//
-	// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+	// Each voter takes a backup, and updates its generated passphrase file if it has one. A hand-written passphrase stays.
 	// The previous passphrase then only opens old backups. Needs feature level 17.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -2873,7 +2884,8 @@ type ClientWithResponsesInterface interface {
 	// A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
 	// That includes its controls, the real failovers that made them, and its open pages. `todo` then lists what is left to do.
 	//
-	// The cluster opens its own old backups with the keys and passphrases that it has replaced.
+	// The cluster opens its own backups with its passphrase, and with the keys and passphrases that it has replaced.
+	// A restore that would lose keys or passwords is refused, also as a dry run, unless `withoutKeys` is set.
 	// After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -5109,6 +5121,54 @@ func (r CreateBackupResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r CreateBackupResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ShowPassphraseResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Passphrase
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ShowPassphraseResponse) GetJSON200() *Passphrase {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ShowPassphraseResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ShowPassphraseResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ShowPassphraseResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ShowPassphraseResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ShowPassphraseResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -17611,8 +17671,7 @@ func (c *ClientWithResponses) BeginOIDCWithResponse(ctx context.Context, reqEdit
 // It excludes members and measurements.
 // The node backs up its own state, so no leader is needed.
 // The download is recorded in the audit log or, if that fails, in the node's own log.
-// Credentials are encrypted with the cluster's key, or with a passphrase if you give one.
-// Another cluster can decrypt them only with a passphrase.
+// Credentials are encrypted with the passphrase that you give, or else with the cluster's. Another cluster needs it to restore them.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17625,9 +17684,25 @@ func (c *ClientWithResponses) CreateBackupWithResponse(ctx context.Context, para
 	return ParseCreateBackupResponse(rsp)
 }
 
-// PutPassphraseWithBodyWithResponse Change the passphrase of scheduled backups
+// ShowPassphraseWithResponse Read the cluster's backup passphrase
 //
-// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+// It encrypts every backup that has no passphrase of its own. No leader is needed.
+// The request is recorded in the audit log or, if that fails or the feature level is below 21, in the node's own log.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /backup/passphrase (the `ShowPassphrase` operationId).
+func (c *ClientWithResponses) ShowPassphraseWithResponse(ctx context.Context, params *ShowPassphraseParams, reqEditors ...RequestEditorFn) (*ShowPassphraseResponse, error) {
+	rsp, err := c.ShowPassphrase(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseShowPassphraseResponse(rsp)
+}
+
+// PutPassphraseWithBodyWithResponse Change the cluster's backup passphrase
+//
+// Each voter takes a backup, and updates its generated passphrase file if it has one. A hand-written passphrase stays.
 // The previous passphrase then only opens old backups. Needs feature level 17.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -17641,9 +17716,9 @@ func (c *ClientWithResponses) PutPassphraseWithBodyWithResponse(ctx context.Cont
 	return ParsePutPassphraseResponse(rsp)
 }
 
-// PutPassphraseWithResponse Change the passphrase of scheduled backups
+// PutPassphraseWithResponse Change the cluster's backup passphrase
 //
-// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+// Each voter takes a backup, and updates its generated passphrase file if it has one. A hand-written passphrase stays.
 // The previous passphrase then only opens old backups. Needs feature level 17.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -19982,7 +20057,8 @@ func (c *ClientWithResponses) GetResidualWithResponse(ctx context.Context, param
 // A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
 // That includes its controls, the real failovers that made them, and its open pages. `todo` then lists what is left to do.
 //
-// The cluster opens its own old backups with the keys and passphrases that it has replaced.
+// The cluster opens its own backups with its passphrase, and with the keys and passphrases that it has replaced.
+// A restore that would lose keys or passwords is refused, also as a dry run, unless `withoutKeys` is set.
 // After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -22959,6 +23035,39 @@ func ParseCreateBackupResponse(rsp *http.Response) (*CreateBackupResponse, error
 			headers.XIndex = value
 		}
 		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseShowPassphraseResponse parses an HTTP response from a ShowPassphraseWithResponse call
+func ParseShowPassphraseResponse(rsp *http.Response) (*ShowPassphraseResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ShowPassphraseResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Passphrase
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil

@@ -62,7 +62,10 @@ type ServerInterface interface {
 	// CreateBackup Download a backup of the cluster
 	// (POST /backup)
 	CreateBackup(c *gin.Context, params CreateBackupParams)
-	// PutPassphrase Change the passphrase of scheduled backups
+	// ShowPassphrase Read the cluster's backup passphrase
+	// (POST /backup/passphrase)
+	ShowPassphrase(c *gin.Context)
+	// PutPassphrase Change the cluster's backup passphrase
 	// (PUT /backup/passphrase)
 	PutPassphrase(c *gin.Context, params PutPassphraseParams)
 	// PostBeacon Submit one client's latency measurements
@@ -1110,6 +1113,19 @@ func (siw *ServerInterfaceWrapper) CreateBackup(c *gin.Context) {
 	}
 
 	siw.Handler.CreateBackup(c, params)
+}
+
+// ShowPassphrase operation middleware
+func (siw *ServerInterfaceWrapper) ShowPassphrase(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.ShowPassphrase(c)
 }
 
 // PutPassphrase operation middleware
@@ -4395,6 +4411,14 @@ func (siw *ServerInterfaceWrapper) Restore(c *gin.Context) {
 		return
 	}
 
+	// ------------- Optional query parameter "withoutKeys" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "withoutKeys", c.Request.URL.Query(), &params.WithoutKeys, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter withoutKeys: %w", err), http.StatusBadRequest)
+		return
+	}
+
 	// ------------- Optional query parameter "controls" -------------
 
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "controls", c.Request.URL.Query(), &params.Controls, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
@@ -7628,6 +7652,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/auth/oidc/callback", wrapper.EndOIDC)
 	router.GET(options.BaseURL+"/auth/oidc/login", wrapper.BeginOIDC)
 	router.POST(options.BaseURL+"/backup", wrapper.CreateBackup)
+	router.POST(options.BaseURL+"/backup/passphrase", wrapper.ShowPassphrase)
 	router.PUT(options.BaseURL+"/backup/passphrase", wrapper.PutPassphrase)
 	router.POST(options.BaseURL+"/beacons", wrapper.PostBeacon)
 	router.POST(options.BaseURL+"/bypasses/:name/dismiss", wrapper.DismissBypass)

@@ -34,6 +34,9 @@ import (
 // Token is the secret of the admin token that New creates.
 const Token = "test-token-with-256-random-bits"
 
+// Passphrase is the cluster's backup passphrase.
+const Passphrase = "test-passphrase-with-160-random-bits"
+
 // Start is the time at which the cluster's clock starts. Each change advances it by a second.
 var Start = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
@@ -70,6 +73,7 @@ func New() *Node {
 	n.mustApply(change.PutMember{Member: newMember(3)})
 	n.state = n.state.Clone()
 	n.state.Feature = feature.Latest // set directly, so that tests need not count the leader's log entry
+	n.state.Cluster.PassphraseShown = true
 	return n
 }
 
@@ -400,6 +404,16 @@ func (n *Node) Open(name string, sealed []byte) ([]byte, error) {
 		value = append(value, ^b)
 	}
 	return value, nil
+}
+
+// UnsealRetired fails, because the cluster has replaced no key.
+func (n *Node) UnsealRetired(_ *policy.State, name string, _ []byte) ([]byte, error) {
+	return nil, fmt.Errorf("no retired key opens %s", name)
+}
+
+// Passphrases returns [Passphrase], which has replaced no other.
+func (n *Node) Passphrases(*policy.State) (current string, retired []string, err error) {
+	return Passphrase, nil, nil
 }
 
 // Notifications reports one successful delivery to each receiver.

@@ -411,8 +411,8 @@ func auditNodeCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 		Use:   "node",
 		Short: "Show one node's log of rejections, break-glass use and backups",
 		Long: `Show the newest 1000 entries of a node's local audit log: requests rejected before they
-reached the cluster, actions taken with the break-glass token, and backups that are not
-in the cluster's audit log.
+reached the cluster, actions taken with the break-glass token, and the backups and readings
+of their passphrase that are not in the cluster's audit log.
 
 This log is not replicated. Choose the node with --addr.`,
 		Example: "  meridian audit node --addr http://ns2.example.net:8080",

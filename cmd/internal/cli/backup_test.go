@@ -2,11 +2,14 @@ package cli
 
 import (
 	"bytes"
+	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -23,7 +26,8 @@ func TestBackupAndRestore(t *testing.T) {
 		}
 		return out
 	}
-	want(0, "warning: only this cluster can decrypt", "backup", file)
+	want(0, "meridian cluster show-passphrase", "backup", file)
+	want(0, webtest.Passphrase+"\n", "cluster", "show-passphrase")
 	if list, err := os.ReadDir(dir); err != nil || len(list) != 1 {
 		t.Errorf("there are %v, %v", list, err)
 	}
@@ -88,4 +92,45 @@ func TestBackupAndRestore(t *testing.T) {
 	}
 	addr += "/api/v1/" // the form that the API documentation shows
 	want(0, "Wrote", "backup", file)
+}
+
+// A node of 0.9.0 seals a plain backup with its cluster's key, and only warns of the keys that a restore loses.
+func TestBackupWithPreviousRelease(t *testing.T) {
+	var file bytes.Buffer
+	if _, err := (change.Backup{Node: "ns1", Version: "0.9.0"}).Write(&file, loadedNode(t).State()); err != nil {
+		t.Fatal(err)
+	}
+
+	addr := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case strings.HasSuffix(r.URL.Path, "/backup"):
+			w.Write(file.Bytes())
+		case r.URL.Query().Has("withoutKeys"):
+			w.Header().Set("Content-Type", "application/problem+json")
+			w.WriteHeader(http.StatusBadRequest)
+			io.WriteString(w, `{"status":400,"kind":"bad-request","detail":"unknown parameter \"withoutKeys\""}`)
+		default:
+			w.Header().Set("Content-Type", "application/json")
+			io.WriteString(w, `{"warnings":["zone example.com comes back unsigned, because its DNSSEC keys cannot be decrypted"]}`)
+		}
+	})
+
+	t.Chdir(t.TempDir())
+	for _, c := range []struct {
+		line, want string
+		code       int
+	}{
+		{"backup -", "add --passphrase-file", 1},
+		{"backup new.backup -o json", "add --passphrase-file", 1},
+		{"restore - --yes", "pass --without-keys", 1},
+		{"restore - --dry-run --without-keys", "comes back unsigned", 0},
+	} {
+		if out, code := runLine(t, addr, c.line, file.String()); code != c.code || !strings.Contains(out, c.want) || strings.Contains(out, "MERIDIAN BACKUP") {
+			t.Errorf("%s: exit code %d and %q, want %d and %q", c.line, code, out, c.code, c.want)
+		}
+	}
+
+	if left, _ := os.ReadDir("."); len(left) > 0 {
+		t.Errorf("a refused backup has left %v", left)
+	}
 }

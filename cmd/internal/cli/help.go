@@ -40,7 +40,7 @@ var rootGroups = []cmdutil.HelpGroup{
 	{Title: "Configure", Names: "check plan apply delete draft safety switch import"},
 	{Title: "DNS", Names: "zone tsig geo"},
 	{Title: "History", Names: "history diff undo rollback audit"},
-	{Title: "Run the cluster", Names: "cluster backup schedule-backups restore recover debug serve"},
+	{Title: "Run the cluster", Names: "cluster backup restore recover debug serve"},
 	{Title: "Access", Names: "login logout token user oidc secret context"},
 	{Title: "Send data in", Names: "sidecar observe load latency signal source externaldns"},
 }

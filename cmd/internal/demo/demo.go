@@ -179,7 +179,6 @@ func (d *demo) runNode(ctx context.Context, i int, opts node.Options) error {
 		Probing: node.Probing{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}},
 	}
 
-	cfg.Backup.Dir = filepath.Join(cfg.DataDir, "backups") // as after meridian init
 	if i > 0 {
 		cfg.Cluster.Join = []string{demoRegions[0].cluster}
 	}

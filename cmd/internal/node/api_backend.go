@@ -91,6 +91,16 @@ func (n *Node) Open(name string, sealed []byte) ([]byte, error) { return n.dir.U
 // Seal encrypts a value with the cluster key.
 func (n *Node) Seal(name string, value []byte) ([]byte, error) { return n.dir.Seal(name, value) }
 
+// UnsealRetired decrypts a value with the cluster keys that rekeys have replaced in a state.
+func (n *Node) UnsealRetired(s *policy.State, name string, sealed []byte) ([]byte, error) {
+	return n.dir.UnsealRetired(s, name, sealed)
+}
+
+// Passphrases returns the cluster's backup passphrase in a state, and those that it has replaced.
+func (n *Node) Passphrases(s *policy.State) (current string, retired []string, err error) {
+	return n.dir.Passphrases(s)
+}
+
 // Ready returns nil once the node serves DNS from a state, and therefore knows the API tokens. Otherwise it returns the
 // reason.
 func (n *Node) Ready() error { return n.status.Ready() }

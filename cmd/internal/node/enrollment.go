@@ -18,9 +18,6 @@ var ErrNotCalled = membership.ErrNotCalled
 // PassphraseFile is the file in the data directory that an [Enrollment] generates if backup.passphraseFile names it.
 const PassphraseFile = datadir.PassphraseFile
 
-// WritePassphrase generates [PassphraseFile] in the data directory of an existing node.
-func WritePassphrase(dataDir string) error { return datadir.New(dataDir).WritePassphrase() }
-
 // NewEnrollment locks a data directory, which must hold no cluster's data, until the Enrollment is closed.
 func NewEnrollment(cfg Config) (*Enrollment, error) { return membership.NewEnrollment(cfg) }
 

@@ -88,7 +88,7 @@ func (n *Node) newAPIServer() *http.Server {
 		SigningTime: n.dns.SigningTime, Memory: n.opts.Memory, Validated: &n.validated, Manual: n.opts.Manual,
 		Yield: n.yield, Behind: n.freshness.Behind, Incidents: n.incidents, Tracer: &n.incidents.Tracer,
 		LocalToken: n.localToken, ClockAhead: n.members.ClockAhead, ProviderProxy: n.cfg.Proxy.For,
-		Fits: n.admission.Check, CallLoginCodes: n.callLoginCodes, Leaderless: n.leaders.Leaderless, BackupKeys: n.dir,
+		Fits: n.admission.Check, CallLoginCodes: n.callLoginCodes, Leaderless: n.leaders.Leaderless,
 		Edge: n.cfg.Edge, UnderChart: host.UnderChart(), Splits: n.status.Splits,
 	})
 	peer.Handle(n.port, loginCodesCall, handler.ServeLoginCodes)

@@ -4,5 +4,5 @@
 // ever holds bootstrap or a join token, and errors reach the terminal instead of a log. On a machine that is a node
 // already, they only start it and report. Start with init.go and join.go; machine.go has the steps that they share.
 //
-// It also implements meridian schedule-backups, which gives an existing node the backups of a new one.
+// It also keeps the deprecated meridian schedule-backups.
 package setup

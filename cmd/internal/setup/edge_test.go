@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// dryJoin runs meridian join --dry-run in the current directory, with a token that passes on daily backups.
+// dryJoin runs meridian join --dry-run in the current directory, with a token that passes on the backup section.
 func dryJoin(t *testing.T, flags string) (string, int) {
 	t.Helper()
 	t.Setenv("MERIDIAN_CONFIG", "contexts.yaml")

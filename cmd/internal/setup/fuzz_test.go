@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/meridian-gtm/meridian/cmd/internal/node"
 )
 
 // Any keys end the prompt, and a token is read whole wherever a mail program has wrapped it.
@@ -35,30 +33,6 @@ func FuzzTokenPrompt(f *testing.F) {
 		pasted := typo + "\x15" + text[:at] + "\r\n" + text[at:] + "\r"
 		if got, err := read(pasted, true); !reflect.DeepEqual(got, want) {
 			t.Errorf("%q gives %+v, %v; want %+v", pasted, got, err, want)
-		}
-	})
-}
-
-// Any valid node.yaml gets its section or a refusal, and loses no comment.
-func FuzzBackupSection(f *testing.F) {
-	for before := range backupSections {
-		f.Add(before)
-	}
-
-	f.Fuzz(func(t *testing.T, text string) {
-		want, err := node.ParseConfig([]byte(text), "")
-		if err != nil || want.Backup.Dir != "" {
-			return
-		}
-
-		changed, err := withBackups(text, want)
-		if err != nil {
-			return
-		}
-
-		got, err := node.ParseConfig([]byte(changed), "")
-		if err != nil || !settingsOf(got).Backups || got.Node != want.Node || strings.Count(changed, "#") < strings.Count(text, "#") {
-			t.Errorf("%q became %q, which gives %+v, %v", text, changed, got, err)
 		}
 	})
 }

@@ -25,9 +25,9 @@ func InitCommand() *cobra.Command {
 		Long: `Create a cluster. Run this on one machine, and then meridian join on two others.
 
 It writes node.yaml, starts the node, saves a context so that your other commands need no
-token, and schedules daily backups. It prints a join token, which lasts an hour, and nothing
-else on standard output. A later run, on any node, creates another only with --join-token,
-or on a terminal if it changes no setting.`,
+token, and shows the backup passphrase. It prints a join token, which lasts an hour, and
+nothing else on standard output. A later run, on any node, creates another only with
+--join-token, or on a terminal if it changes no setting.`,
 		Example: `  sudo meridian init --region us-east
   sudo meridian init --region us-east --public-address 192.0.2.53 --allow 10.0.0.0/8
   sudo meridian init --join-token   # later, on any node, for another join token
@@ -119,7 +119,7 @@ func initCluster(m *machine) error {
 // bootstrap runs a node in this process until it has created a cluster and a join token.
 func bootstrap(ctx context.Context, m *machine, cfg node.Config) (token joinToken, err error) {
 	cfg.Cluster.Bootstrap = true
-	cfg.Backup = node.Backup{}                       // its files would belong to root
+	cfg.Backup = node.Backup{Disabled: true}         // its files would belong to root
 	if cfg.API.Loopback != "" && !cfg.ACMEForDNS() { // it must order no certificate
 		cfg.API, cfg.ACME = node.API{Listen: cfg.API.Loopback}, nil
 	}
@@ -142,6 +142,9 @@ func bootstrap(ctx context.Context, m *machine, cfg node.Config) (token joinToke
 		}
 		return err
 	})
+	if err == nil {
+		m.passphrase, err = fetchPassphrase(ctx, &cfg)
+	}
 
 	stop()
 	err = cmp.Or(<-ended, err)

@@ -37,6 +37,8 @@ type machine struct {
 	// Set by plan.
 	cfg     *node.Config
 	rewrite bool // the file must be written
+
+	passphrase string // of the backups of the cluster that this run has created
 }
 
 // isMember reports whether the machine was a node before this run.

@@ -27,7 +27,7 @@ type settings struct {
 	Allow                         []netip.Prefix
 	Reference, Join               []string
 	HTTPS                         httpsSettings
-	Backups                       bool // daily, with a generated passphrase
+	Backups                       bool // the node keeps a copy of the backup passphrase in a file
 	Witness, Edge                 bool
 }
 

@@ -26,7 +26,7 @@ type joinToken struct {
 	Allow     []netip.Prefix `json:"p,omitempty"`
 	Reference []string       `json:"r,omitempty"`
 
-	Backups bool `json:"b,omitempty"` // the new node takes daily backups too, so that they outlive any machine
+	Backups bool `json:"b,omitempty"` // the new node gets the same backup section
 }
 
 // encode returns the token as one word. Its checksum tells a copying mistake from a token that the cluster refuses.

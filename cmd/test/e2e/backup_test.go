@@ -79,6 +79,7 @@ func TestE2EBackup(t *testing.T) {
 		}
 		return nil
 	})
+	runDocSection(c, backupPage, "Keep the passphrase", dir)
 	runDocSection(c, backupPage, "Take one", dir)
 	harness.AssertNoFailedQueries(t, stop())
 	c.KillAll()
@@ -107,7 +108,7 @@ func TestE2EBackup(t *testing.T) {
 		if err != nil || len(files) != 1 {
 			return fmt.Errorf("there are %v, %w", files, err)
 		}
-		out, err := n.RunCLI(0, "restore", files[0], "--passphrase-file", filepath.Join(dir, "passphrase"), "--dry-run")
+		out, err := n.RunCLI(0, "restore", files[0], "--dry-run")
 		if err != nil {
 			t.Fatalf("meridian restore --dry-run of the scheduled backup: %v\n%s", err, out)
 		}
@@ -115,13 +116,13 @@ func TestE2EBackup(t *testing.T) {
 	})
 }
 
-// enableScheduledBackups adds the page's backup setting to node i's configuration, with its paths moved into dir.
+// enableScheduledBackups adds the page's backup setting to node i's configuration, with its directory moved into dir.
 func enableScheduledBackups(c *harness.Cluster, i int, dir string) {
 	c.T.Helper()
 	var line string
 	for l := range strings.Lines(harness.DocFiles(c.T)[filepath.Join(harness.Root, "docs", backupPage)]) {
 		if strings.HasPrefix(l, "backup: ") {
-			line = strings.NewReplacer("/var/lib/meridian/backups", filepath.Join(dir, "nightly"), "/var/lib/meridian/backup.passphrase", filepath.Join(dir, "passphrase")).Replace(l)
+			line = strings.Replace(l, "/var/lib/meridian/backups", filepath.Join(dir, "nightly"), 1)
 		}
 	}
 

@@ -81,7 +81,7 @@ func TestInitAndJoin(t *testing.T) {
 	ns2.expect("! echo mer_unknown | meridian join $NEW --peer "+ns1.cluster+" && test ! -e node.yaml", "does not accept")
 	ns2.expect("! meridian join $NEW --public-address "+harness.LoopbackHost()+" <"+token, "cannot connect to this one\n")
 	ns1.expect("meridian init $NEW", "has 1 node")
-	ns2.expect("meridian init $NEW && rm -r data node.yaml", "Copy both elsewhere") // by mistake
+	ns2.expect("meridian init $NEW && rm -r data node.yaml", "you need the backup passphrase") // by mistake
 	ns2.expect("meridian join $NEW <"+token+" && cat node.yaml", `allow: ["10.0.0.0/8"]`)
 	ns1.expect("meridian token create before-ns2-runs --role viewer", "mer_")
 	ns2.serve()

@@ -257,7 +257,7 @@ func TestChartAdvises(t *testing.T) {
 
 	k.exec(first, "cluster check", "No problems found", 1)
 	out, _ := k.command(first, "status", "--verbose").CombinedOutput() // the exit code is about the services
-	for text, want := range map[string]bool{"config.backup in the Helm values": true, "sudo": false, "node.yaml": false, "localhost": false} {
+	for text, want := range map[string]bool{"meridian cluster show-passphrase": true, "sudo": false, "node.yaml": false, "localhost": false} {
 		if strings.Contains(string(out), text) != want {
 			t.Errorf("status mentions %q: %t, want %t in:\n%s", text, !want, want, out)
 		}

@@ -65,6 +65,9 @@ func TestPackages(t *testing.T) {
 		failedUpgradeFromRelease(bootDebian(t, base, dir))
 	})
 	t.Run("init", func(t *testing.T) { initAndJoin(t, base, dir) })
+	t.Run("backup", func(t *testing.T) {
+		checkTotalLoss(t, func() installation { return installDeb(bootDebian(t, base, dir)) })
+	})
 	t.Run("sidecar", func(t *testing.T) { sidecarsUnderSystemd(t, base, dir) })
 	t.Run("reboots", func(t *testing.T) { rebootsUnderLoad(t, base, dir) })
 	t.Run("journal", func(t *testing.T) { journalAboveItsLimit(t, base, dir) })

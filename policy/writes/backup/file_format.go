@@ -52,6 +52,8 @@ type Header struct {
 
 	KeyCheck  string    `json:"keyCheck,omitempty"` // [Key.Check] of the Lock's key; earlier releases write none
 	Rotations Rotations `json:"rotations,omitzero"`
+	// ClusterPassphrase is set if the Lock's passphrase was the cluster's, and not one of the backup's own.
+	ClusterPassphrase bool `json:"clusterPassphrase,omitempty"`
 }
 
 // Rotations counts how often a cluster has replaced what its backups are sealed with.

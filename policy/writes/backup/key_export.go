@@ -48,7 +48,7 @@ func LockZoneKeys(zone dnszone.Name, pairs []dnskey.Pair, passphrase string, sal
 }
 
 // UnlockZoneKeys parses and decrypts the backup of a zone's keys.
-func UnlockZoneKeys(zone dnszone.Name, text []byte, passphrase string) (pairs []dnskey.Pair, _ error) {
+func UnlockZoneKeys(zone dnszone.Name, text []byte, passphrase string) (pairs []dnskey.Pair, err error) {
 	var file ZoneKeys
 	switch err := json.Unmarshal(text, &file); {
 	case err != nil || file.Format != zoneKeysFormat:
@@ -59,6 +59,17 @@ func UnlockZoneKeys(zone dnszone.Name, text []byte, passphrase string) (pairs []
 		return nil, apierr.Errorf(apierr.Invalid, "this key backup needs its passphrase (--passphrase-file)")
 	}
 
+	for _, spelling := range Spellings(passphrase) {
+		if pairs, err = file.unlock(spelling); err != errWrongKeyPassphrase {
+			break
+		}
+	}
+	return pairs, err
+}
+
+var errWrongKeyPassphrase = apierr.Errorf(apierr.Invalid, "the passphrase is wrong, or the key backup is damaged")
+
+func (file *ZoneKeys) unlock(passphrase string) (pairs []dnskey.Pair, _ error) {
 	key, err := file.Lock.DeriveKey(passphrase)
 	if err != nil {
 		return nil, err
@@ -66,8 +77,8 @@ func UnlockZoneKeys(zone dnszone.Name, text []byte, passphrase string) (pairs []
 
 	for _, k := range file.Keys {
 		pair := dnskey.Pair{DNSKEY: k.DNSKEY}
-		if pair.PKCS8, err = key.Open(zoneKeyName(zone, k.DNSKEY), k.Private); err != nil {
-			return nil, apierr.Errorf(apierr.Invalid, "the passphrase is wrong, or the key backup is damaged")
+		if pair.PKCS8, err = key.Open(zoneKeyName(file.Zone, k.DNSKEY), k.Private); err != nil {
+			return nil, errWrongKeyPassphrase
 		}
 		if _, err := pair.Signer(); err != nil {
 			return nil, err

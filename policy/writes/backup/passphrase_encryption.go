@@ -38,6 +38,9 @@ const MinPassphrase = 12
 // NewLock returns the parameters for a new backup. salt must be SaltSize random bytes that no other backup uses.
 func NewLock(salt []byte) *Lock { return &Lock{salt, passes, memory} }
 
+// NewLightLock is like [NewLock] for a passphrase that is as hard to guess as a key. Its key costs next to nothing.
+func NewLightLock(salt []byte) *Lock { return &Lock{salt, 1, 8 * threads} }
+
 // Key seals and unseals the credentials in one backup.
 type Key struct{ aead cipher.AEAD }
 

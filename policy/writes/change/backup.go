@@ -26,6 +26,7 @@ type Backup struct {
 	// Passphrase seals the credentials so that another cluster can unseal them. If it is empty, they stay sealed with
 	// the cluster's key.
 	Passphrase string
+	OfCluster  bool                                             // Passphrase is that of the cluster in the state that is written
 	Salt       []byte                                           // random; required with a passphrase
 	Open       func(name string, sealed []byte) ([]byte, error) // unseals with the cluster's key; required with a passphrase
 }
@@ -141,6 +142,10 @@ func (b Backup) Write(out io.Writer, s *policy.State) (backup.Header, error) {
 	}
 
 	if b.Passphrase != "" {
+		h.Lock, h.ClusterPassphrase = backup.NewLock(b.Salt), b.OfCluster
+		if b.OfCluster && s.Cluster.Passphrase == nil { // it is derived from the cluster key
+			h.Lock = backup.NewLightLock(b.Salt)
+		}
 		if err := b.sealWithPassphrase(kept, &h); err != nil {
 			return h, err
 		}
@@ -152,7 +157,6 @@ func (b Backup) Write(out io.Writer, s *policy.State) (backup.Header, error) {
 
 // sealWithPassphrase reseals the credentials and keys of a backup with a key derived from the passphrase.
 func (b Backup) sealWithPassphrase(kept *policy.State, h *backup.Header) error {
-	h.Lock = backup.NewLock(b.Salt)
 	key, err := h.Lock.DeriveKey(b.Passphrase)
 	if err != nil {
 		return err
@@ -320,6 +324,7 @@ func validateBackupState(s *policy.State, level int, checkSyntax bool) error {
 func NewRestore(from *policy.State, h backup.Header) (Restore, error) {
 	h.Lock = nil
 	h.KeyCheck = ""
+	h.ClusterPassphrase = false
 
 	var b bytes.Buffer
 	size, err := writeBackupFile(&b, from, h)
@@ -337,9 +342,9 @@ func (NoteBackup) apply(*txn) error { return nil }
 // Describe returns the audit text for a backup download: the caller's reason, if any, and how the backup protects its
 // credentials.
 func (b Backup) Describe(reason string) string {
-	text := "credentials under the cluster's key"
-	if b.Passphrase != "" {
-		text = "credentials under a passphrase"
+	text := "credentials under a passphrase"
+	if b.OfCluster {
+		text = "credentials under the cluster's passphrase"
 	}
 	if b.History {
 		text += ", with history"

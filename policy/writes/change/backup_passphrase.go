@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/writes/backup"
 )
 
-// PutPassphrase replaces the passphrase of the scheduled backups. The previous one is kept to open old backups.
+// PutPassphrase replaces the cluster's backup passphrase. The previous one is kept to open old backups.
 type PutPassphrase struct {
 	Sealed     []byte `json:"sealed"`
 	Generation int    `json:"generation,omitempty"` // how many rekeys had ended when it was sealed
@@ -33,6 +33,18 @@ func (b PutPassphrase) apply(tx *txn) error {
 
 	c.Passphrase = b.Sealed
 	tx.bumpRevision()
+	return nil
+}
+
+// ShowPassphrase records that an admin has read the cluster's backup passphrase.
+type ShowPassphrase struct {
+	OldKeys int `json:"oldKeys,omitempty"` // how many cluster keys had been replaced when it was read
+}
+
+func (b ShowPassphrase) apply(tx *txn) error {
+	if b.OldKeys == len(tx.Cluster.OldKeys) {
+		tx.Cluster.PassphraseShown = true
+	}
 	return nil
 }
 

@@ -151,6 +151,7 @@ func sampleChanges(t testingT) []Change {
 		with(KeepAddress{"192.0.2.53"}),
 		with(NoteTrial{}),
 		with(StartOutage{[]string{"region/us"}, units.Duration(time.Minute), units.Duration(time.Second), true}),
+		with(ShowPassphrase{OldKeys: 2}),
 		with(DetectOutage{"d17", []string{"endpoint/us/a"}}),
 		with(NoteProgress{ID: "d17", Step: 2, Retries: 1, Problem: "the receiver returned 503", Code: 503}),
 		with(JudgeDrill{"d17", []policy.DrillCheck{{Name: "overload", Result: policy.CheckFail, Text: "pool/eu is overloaded"}}}),

@@ -63,6 +63,7 @@ func init() {
 		flags:   alwaysAudited,
 	})
 	declare("passphrase.put", 1, traits[PutPassphrase]{level: feature.AgentTokens})
+	declare("passphrase.show", 1, traits[ShowPassphrase]{level: feature.ClusterPassphrase, flags: alwaysAudited})
 	declare("state.restore", 1, traits[Restore]{
 		level:   feature.Restore,
 		subject: func(b Restore) string { return "backup/" + b.Of },

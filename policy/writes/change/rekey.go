@@ -133,6 +133,7 @@ func (b StepRekey) switchKeys(tx *txn) error {
 	c.CAKey = c.Rekey.CAKey
 	c.OldKeys = append(slices.Clip(c.OldKeys), b.OldKey)
 	c.Cookies = nil // the leader makes a new key at once
+	c.PassphraseShown = false
 
 	if c.Passphrase != nil {
 		c.OldPassphrases = append(slices.Clip(c.OldPassphrases), c.Passphrase)

@@ -140,3 +140,15 @@ func TestPutPassphrase(t *testing.T) {
 	cl.reject(apierr.Conflict, "a rekey", PutPassphrase{Sealed: []byte("c")})
 	cl.accept(PutPassphrase{Sealed: []byte("c"), Generation: 1})
 }
+
+func TestShowPassphrase(t *testing.T) {
+	startCluster(t).withLevel(feature.ClusterPassphrase-1).reject(apierr.Conflict, "feature level", ShowPassphrase{})
+
+	cl := startCluster(t).withLevel(feature.ClusterPassphrase)
+	cl.s = cl.s.Clone()
+	cl.s.Cluster.OldKeys = [][]byte{{1}}
+	cl.accept(ShowPassphrase{})
+	mustEqual(t, "shown, after a reading from before the rekey", cl.s.Cluster.PassphraseShown, false)
+	cl.accept(ShowPassphrase{OldKeys: 1})
+	mustEqual(t, "shown", roundTrip(t, cl.s).Cluster.PassphraseShown, true)
+}

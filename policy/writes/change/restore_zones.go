@@ -1,12 +1,14 @@
 package change
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/model/zonesign"
 	"github.com/meridian-gtm/meridian/policy/zones/rollover"
 )
 
@@ -74,6 +76,31 @@ func DropOldKeys(from, live *policy.State, access bool) {
 			from.TSIGKeys.Delete(key)
 		}
 	}
+}
+
+// UnusedKeys returns the zones whose DNSSEC keys, and the TSIG keys, that [DropOldKeys] would remove from another
+// cluster's backup, although this cluster lacks them.
+func UnusedKeys(from, live *policy.State, access bool) (zones, tsigKeys []string) {
+	if from.Cluster.ID == live.Cluster.ID { // whatever it lacks was deleted on purpose
+		return nil, nil
+	}
+
+	for key, signing := range from.AllSignings {
+		now := live.SigningOf(key)
+		inUse := func(k zonesign.Key) bool {
+			return k.Sealed != nil && slices.ContainsFunc(now.Keys, func(o zonesign.Key) bool { return bytes.Equal(k.DNSKEY, o.DNSKEY) })
+		}
+		if now != nil && !slices.ContainsFunc(signing.Keys, inUse) {
+			zones = append(zones, signing.Zone.String())
+		}
+	}
+
+	for key, k := range from.TSIGKeys.All {
+		if !access && !live.TSIGKeys.Has(key) {
+			tsigKeys = append(tsigKeys, k.Name.String())
+		}
+	}
+	return zones, tsigKeys
 }
 
 // restoreKeys restores the DNSSEC and TSIG keys that this cluster lacks.

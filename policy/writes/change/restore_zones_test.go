@@ -2,8 +2,10 @@ package change
 
 import (
 	"bytes"
+	"fmt"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/model/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/model/zonesign"
@@ -41,6 +43,25 @@ func TestRestoreBringsKeysOnlyToAnotherCluster(t *testing.T) {
 	r.Access = true
 	cl.accept(r)
 	mustEqual(t, "signings and TSIG keys, with access", [2]int{cl.s.Signings.Len(), cl.s.TSIGKeys.Len()}, [2]int{0, 1})
+}
+
+func TestUnusedKeys(t *testing.T) {
+	from := backupState(clusterWithKeys(t).s, false)
+	check := func(what string, live *policy.State, access bool, want string) {
+		t.Helper()
+		mustEqual(t, what, fmt.Sprint(UnusedKeys(from, live, access)), want)
+	}
+
+	otherKey := signingOf("example.com")
+	otherKey.Keys[0].DNSKEY[10]++
+	cl := startCluster(t).withLevel(feature.Zones)
+	cl.accept(otherKey)
+	check("in its own cluster", cl.s, false, "[] []")
+
+	from.Cluster.ID = "lost"
+	check("where the zone has other keys", cl.s, false, "[example.com] [ipam]")
+	check("with access", cl.s, true, "[example.com] []")
+	check("where the keys are the same", clusterWithKeys(t).s, false, "[] []")
 }
 
 func TestResealKeysDropsUndecryptableKeys(t *testing.T) {

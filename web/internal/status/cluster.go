@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/views/alarm"
 	"github.com/meridian-gtm/meridian/policy/views/wording"
@@ -167,6 +168,26 @@ func adviseOnLostEdges(p *problem, c policy.ClusterStatus) {
 		p.Next = "Drains wait for a silent edge. Once you have checked that " + verb(len(silent), "it is", "they are") + " off"
 		p.Command = "meridian cluster confirm-stopped " + strings.Join(silent, " ")
 	}
+}
+
+// passphraseAdvice advises copying the cluster's backup passphrase, until somebody has seen or chosen it.
+func passphraseAdvice(c policy.ClusterStatus, s *policy.State) []problem {
+	if s.Feature < feature.ClusterPassphrase || s.Cluster.PassphraseShown || s.Cluster.Passphrase != nil {
+		return nil
+	}
+
+	// The init of 0.9.0 recorded nothing, but wrote the passphrase to a file, and had its owner copy that.
+	hasFile := func(m policy.MemberStatus) bool {
+		return m.Backups != nil && m.Backups.PassphraseFile != "" && m.Backups.Passphrase == policy.PassphraseCluster
+	}
+	if s.Cluster.Rekey == nil && slices.ContainsFunc(c.Members, hasFile) {
+		return nil
+	}
+
+	return []problem{{rank: rankAdvice,
+		Kind: "set-up", Tone: toneUnknown, Summary: "The backup passphrase has not been shown yet",
+		Next: "You need it if all nodes are lost, so keep a copy elsewhere", Command: "meridian cluster show-passphrase",
+		Manual: "/docs/operate/backup#keep-the-passphrase"}}
 }
 
 // voterAdvice says what would stop with a region that holds half of the voters.

@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -32,14 +33,14 @@ and secrets. Use meridian restore to load the file into this cluster or another 
 
 A backup needs no leader, so you can take one from any surviving node.
 
-By default, secrets are encrypted with the cluster's key and only this cluster can read
-them. Set a passphrase to restore them anywhere.
+Secrets and keys are encrypted with the cluster's backup passphrase, unless you give another.
+A new cluster needs it, so keep a copy: see meridian cluster show-passphrase.
 
 FILE appears only once the backup is complete. Use - for standard output.
 
-To have a node take a backup every day, run meridian schedule-backups on it.`,
-		Example: `  meridian backup meridian.backup --passphrase-file passphrase
-  meridian backup "meridian-$(date +%F).backup" --history
+Every voter also takes a backup each day, in its data directory.`,
+		Example: `  meridian backup meridian.backup
+  meridian backup "meridian-$(date +%F).backup" --history --passphrase-file passphrase
   meridian backup - | ssh backup.example.net 'cat > meridian.backup'`,
 		Args: cmdutil.ExactlyOneArg("FILE", "the path to write the backup to, or - for standard output"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -57,10 +58,10 @@ To have a node take a backup every day, run meridian schedule-backups on it.`,
 				if cmdutil.IsTerminal(cmd.OutOrStdout()) {
 					return errors.New("cannot write a backup to a terminal: give a file name or redirect standard output")
 				}
-				return downloadBackup(cmd.Context(), conn, cmd.ErrOrStderr(), params, cmdutil.UnescapedWriter(cmd.OutOrStdout()))
+				return downloadBackup(cmd.Context(), conn, cmd.ErrOrStderr(), params, checkPortable, cmdutil.UnescapedWriter(cmd.OutOrStdout()))
 			}
 
-			h, numBytes, err := backupToFile(cmd, conn, params, args[0])
+			h, numBytes, err := backupToFile(cmd, conn, params, checkPortable, args[0])
 			if err != nil {
 				return err
 			}
@@ -71,8 +72,8 @@ To have a node take a backup every day, run meridian schedule-backups on it.`,
 			}
 
 			fmt.Fprintf(out, "Wrote %s: %s in %s, %s, %s; %s.\n", args[0], cmdutil.CountText(h.Records, "record"), cmdutil.CountText(h.Zones, "zone"), cmdutil.CountText(h.Services, "service"), cmdutil.CountText(h.Secrets, "secret"), formatSize(numBytes))
-			if h.Lock == nil {
-				fmt.Fprintln(out, "warning: only this cluster can decrypt the backup's secrets, passwords, and DNSSEC, TSIG and join keys; use --passphrase-file to restore them elsewhere")
+			if h.ClusterPassphrase {
+				fmt.Fprintln(out, "To restore it after the loss of all nodes, you need the passphrase from: meridian cluster show-passphrase")
 			}
 			return nil
 		},
@@ -84,8 +85,9 @@ To have a node take a backup every day, run meridian schedule-backups on it.`,
 	return c
 }
 
-// downloadBackup streams a new backup from a node to out, and shows progress on errs.
-func downloadBackup(ctx context.Context, conn *cmdutil.Connection, errs io.Writer, params *api.CreateBackupParams, out io.Writer) error {
+// downloadBackup streams a new backup from a node to out, and shows progress on errs. It writes nothing unless accept
+// takes the header.
+func downloadBackup(ctx context.Context, conn *cmdutil.Connection, errs io.Writer, params *api.CreateBackupParams, accept func(backup.Header) error, out io.Writer) error {
 	conn.ExtendTimeout(ctx, time.Minute)
 	res, err := conn.CreateBackup(ctx, params)
 	if err == nil && res.StatusCode >= 300 {
@@ -96,9 +98,18 @@ func downloadBackup(ctx context.Context, conn *cmdutil.Connection, errs io.Write
 	}
 	defer res.Body.Close()
 
+	var start bytes.Buffer
+	h, err := backup.ReadHeader(io.TeeReader(res.Body, &start))
+	if err != nil {
+		return fmt.Errorf("the backup download was interrupted: %w", err)
+	}
+	if err := accept(h); err != nil {
+		return err
+	}
+
 	p, stop := cmdutil.StartProgress(errs, func(numBytes int64, _ int) string { return formatSize(numBytes) + " received" })
 	defer stop()
-	if _, err = io.Copy(io.MultiWriter(out, p), res.Body); err != nil {
+	if _, err = io.Copy(io.MultiWriter(out, p), io.MultiReader(&start, res.Body)); err != nil {
 		err = fmt.Errorf("the backup download was interrupted: %w", err)
 	}
 	return err
@@ -106,7 +117,7 @@ func downloadBackup(ctx context.Context, conn *cmdutil.Connection, errs io.Write
 
 // backupToFile downloads and verifies a backup, then renames it to file, so a partial backup never appears there. It
 // returns the backup's header and size in bytes.
-func backupToFile(cmd *cobra.Command, conn *cmdutil.Connection, params *api.CreateBackupParams, file string) (h backup.Header, numBytes int64, err error) {
+func backupToFile(cmd *cobra.Command, conn *cmdutil.Connection, params *api.CreateBackupParams, accept func(backup.Header) error, file string) (h backup.Header, numBytes int64, err error) {
 	if err := checkBackupDestination(file); err != nil {
 		return h, 0, err
 	}
@@ -116,7 +127,7 @@ func backupToFile(cmd *cobra.Command, conn *cmdutil.Connection, params *api.Crea
 		created = true
 		ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM) // remove the temporary file on interrupt
 		defer stop()
-		if err = downloadBackup(ctx, conn, cmd.ErrOrStderr(), params, f); err == nil {
+		if err = downloadBackup(ctx, conn, cmd.ErrOrStderr(), params, accept, f); err == nil {
 			err = f.Sync()
 		}
 		if err == nil {

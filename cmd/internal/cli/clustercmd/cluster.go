@@ -25,7 +25,8 @@ func clusterCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	c.AddCommand(clusterStatusCommand(g), clusterCheckCommand(g), clusterStepDownCommand(g), clusterUpgradeCommand(g),
-		clusterConfirmStoppedCommand(g), clusterRemoveCommand(g), clusterPassphraseCommand(g), clusterRekeyCommand(g))
+		clusterConfirmStoppedCommand(g), clusterRemoveCommand(g), clusterShowPassphraseCommand(g),
+		clusterPassphraseCommand(g), clusterRekeyCommand(g))
 	return c
 }
 

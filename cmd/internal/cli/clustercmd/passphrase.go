@@ -25,6 +25,41 @@ const (
 	passphrasePoll = 250 * time.Millisecond
 )
 
+func clusterShowPassphraseCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "show-passphrase",
+		Short: "Print the backup passphrase",
+		Long: `Print the passphrase of every backup that has none of its own. You need it to restore one
+after the loss of all nodes, so keep a copy away from the nodes and the backups. A rekey
+replaces it.
+
+Requires the admin role, and is audited. It needs no leader.`,
+		Example: "  (umask 077; meridian cluster show-passphrase > passphrase)",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			conn, err := g.Connect()
+			if err != nil {
+				return err
+			}
+
+			conn.ExtendTimeout(cmd.Context(), time.Minute) // without a leader, the audit entry takes a while to fail
+			shown, response, err := cmdutil.Decode[api.Passphrase](cmdutil.ReadResponse(conn.ShowPassphrase(cmd.Context(), nil)))
+			if err != nil {
+				return explainNoShow(err)
+			}
+			if done, err := g.PrintStructured(cmd.OutOrStdout(), response.Body); done || err != nil {
+				return err
+			}
+
+			_, err = fmt.Fprintln(cmdutil.UnescapedWriter(cmd.OutOrStdout()), shown.Passphrase)
+			return err
+		},
+	}
+
+	cmdutil.AddReasonFlag(c, g)
+	return c
+}
+
 func clusterPassphraseCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var source cmdutil.PassphraseSource
 	var yes bool
@@ -32,17 +67,16 @@ func clusterPassphraseCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "change-passphrase",
 		Short: "Change the backup passphrase on all nodes",
-		Long: `Change the passphrase of the scheduled backups, also on nodes that are off or join later.
-Each node updates backup.passphrase in its data directory, and takes a backup. Unless you
-give a passphrase, one is generated and printed. Requires the admin role.
+		Long: `Change the cluster's backup passphrase, also on nodes that are off or join later. Each
+voter then takes a backup. Unless you give a passphrase, one is generated and printed.
+Requires the admin role.
 
 Old backups keep their passphrase. This cluster still opens them, but another needs the old
 passphrase. Update every copy of it: meridian backup refuses it, and a node that reads it
 from another file goes on using it, with a warning.
 
-A hand-written passphrase in a node's file stays. To make that node follow the cluster, point
-backup.passphraseFile at backup.passphrase in its data directory, and move that file away.
-Keep it for the backups that it opens.`,
+A hand-written passphrase in a node's file stays. To make that node follow the cluster, remove
+backup.passphraseFile from its node.yaml. Keep the file for the backups that it opens.`,
 		Example: "  meridian cluster change-passphrase\n  meridian cluster change-passphrase --passphrase-file passphrase --yes",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -168,7 +202,7 @@ func passphraseUse(m api.MemberStatus, index uint64) string {
 	case b.Passphrase == policy.PassphraseOwn:
 		return "keeps the hand-written passphrase in " + b.PassphraseFile
 	case b.Passphrase == policy.PassphraseNone:
-		return "uses no passphrase; set backup.passphraseFile"
+		return "uses no passphrase; upgrade it"
 	case b.Passphrase == policy.PassphraseRetired:
 		return "still uses the old passphrase; put the new one into " + b.PassphraseFile
 	case m.Applied < index || !b.Current:

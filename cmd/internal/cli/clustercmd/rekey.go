@@ -41,7 +41,7 @@ replaced. The new one is shown once, and saved in your contexts that had the old
 -o json it is printed at the end, also after an error or an interrupt. If you lose it, run
 sudo meridian token create on a node.
 
-Nodes with scheduled backups then take one. If none does, the command writes a backup to the
+The voters then take a backup. If none does, the command writes a backup to the
 current directory. It ends by listing what a thief still knows, which --dry-run shows too.
 
 The leader carries on if you interrupt the command. While a rekey runs, the command follows
@@ -188,7 +188,7 @@ func (r *rekey) run(yes bool) error {
 
 	if err := r.follow(ctx); err != nil {
 		return fmt.Errorf("stopped following the rekey: %v\nThe leader carries on, as meridian cluster status shows. "+
-			"Afterwards take a backup, copy the new passphrase, and see what is left to do with meridian cluster rekey --dry-run", err)
+			"Afterwards take a backup, copy the new passphrase from meridian cluster show-passphrase, and see what is left to do with meridian cluster rekey --dry-run", err)
 	}
 
 	fmt.Fprintln(r.out, "The cluster's CA and keys are replaced. All sessions have ended, and older tokens admit no member.")
@@ -283,13 +283,12 @@ func (r *rekey) backUp(ctx context.Context) {
 		return
 	}
 
-	const portable = "meridian backup FILE --passphrase"
 	file := "meridian-" + r.FinishedAt.Format("20060102T150405Z") + ".backup"
-	if _, _, err := backupToFile(r.cmd, r.conn, &api.CreateBackupParams{History: true}, file); err != nil {
-		fmt.Fprintf(r.out, "warning: no backup was taken: %v\nTake one now, with a new passphrase: %s\n", err, portable)
+	if _, _, err := backupToFile(r.cmd, r.conn, &api.CreateBackupParams{History: true}, checkPortable, file); err != nil {
+		fmt.Fprintf(r.out, "warning: no backup was taken: %v\nTake one now, with meridian backup FILE.\n", err)
 		return
 	}
 
 	r.Backup = file
-	fmt.Fprintf(r.out, "Wrote the backup %s, whose secrets only this cluster can decrypt.\nFor one that restores anywhere, choose a new passphrase: %s\n", file, portable)
+	fmt.Fprintf(r.out, "Wrote the backup %s.\n", file)
 }

@@ -114,10 +114,10 @@ func printRekeyRisks(out io.Writer, conn *cmdutil.Connection, exposed []api.Expo
 // printRekeyBackups says where the new passphrase and the nodes' new backups are.
 func printRekeyBackups(out io.Writer, members []api.RekeyMember) {
 	if i := slices.IndexFunc(members, func(m api.RekeyMember) bool { return m.PassphraseFile != "" }); i >= 0 {
-		fmt.Fprintf(out, "\nThe backup passphrase has changed. Copy it from %s on %s,\nand keep the old one for older backups.\n",
+		fmt.Fprintf(out, "\nThe backup passphrase has changed. Copy it from meridian cluster show-passphrase or %s on %s,\nand keep the old one for older backups.\n",
 			members[i].PassphraseFile, members[i].Node)
 	} else {
-		fmt.Fprintln(out, "\nThe cluster's backup passphrase has changed, but no node uses it. Copy it if you run meridian schedule-backups.")
+		fmt.Fprintln(out, "\nThe backup passphrase has changed. Copy it from meridian cluster show-passphrase,\nand keep the old one for older backups.")
 	}
 
 	for _, m := range members {

@@ -25,6 +25,8 @@ import (
 type restoreJob struct {
 	access, controls, force, yes bool
 	skipAccess                   bool // --access=false was given
+	withoutKeys                  bool
+	oldNode                      bool // the node does not know withoutKeys
 	passphrase                   cmdutil.PassphraseSource
 
 	file           *os.File
@@ -47,7 +49,8 @@ the backup's tokens and users, and --controls for its drains, shares and forced 
 unconfigured cluster gets everything in the backup, unless you pass --access=false, and the
 command then lists what is left to do.
 
-The cluster opens its own backups from before a rekey or a change of the passphrase by itself.
+Another cluster's backup needs its passphrase. A restore that would lose DNSSEC, TSIG or join
+keys or passwords is refused, unless you pass --without-keys.
 
 The command asks before it deletes anything or brings back a drain. The previous state
 is saved in your cache directory so you can undo the restore.
@@ -92,6 +95,7 @@ rules.`,
 	c.Flags().BoolVar(&r.access, "access", false, "also restore tokens, users, TSIG keys and OIDC settings, and keep newer ones (default: only on a new cluster)")
 	c.Flags().BoolVar(&r.controls, "controls", false, "also bring back the backup's drains, shares and forced states that have ended since (a new cluster always gets them)")
 	c.Flags().BoolVar(&r.force, "force", false, cmdutil.ForceUsage)
+	c.Flags().BoolVar(&r.withoutKeys, "without-keys", false, "restore even if keys or passwords are lost; signed zones may stop validating")
 	cmdutil.AddYesFlag(c, &r.yes)
 	cmdutil.AddReasonFlag(c, g)
 	cmdutil.AddOverrideFlag(c, g)
@@ -114,9 +118,6 @@ func (r *restoreJob) open(cmd *cobra.Command, name string) (err error) {
 	}
 	if err == nil {
 		r.passphraseText, err = r.passphrase.Read(cmd)
-	}
-	if err == nil && r.header.Lock != nil && r.passphraseText == "" && cmdutil.IsTerminal(cmd.InOrStdin()) {
-		r.passphraseText, err = cmdutil.PromptHidden(cmd, "Backup passphrase (leave empty if you do not have it)")
 	}
 	if err != nil {
 		r.file.Close()
@@ -143,7 +144,7 @@ func spoolToTempFile(in io.Reader) (*os.File, error) {
 	return f, err
 }
 
-// plan previews the restore.
+// plan previews the restore. On a terminal, it asks for a passphrase that is missing.
 func (r *restoreJob) plan(cmd *cobra.Command, conn *cmdutil.Connection) (api.ConfigResult, *cmdutil.Response, error) {
 	r.skipAccess = cmd.Flags().Changed("access") && !r.access
 	if r.skipAccess {
@@ -151,7 +152,20 @@ func (r *restoreJob) plan(cmd *cobra.Command, conn *cmdutil.Connection) (api.Con
 			return api.ConfigResult{}, nil, err
 		}
 	}
-	return r.send(cmd, conn, &api.RestoreParams{DryRun: true})
+
+	if r.header.Lock != nil && r.passphraseText == "" && cmdutil.IsTerminal(cmd.InOrStdin()) {
+		if r.header.ClusterPassphrase && !r.withoutKeys { // this cluster may know it
+			if plan, response, err := r.preview(cmd, conn); err == nil {
+				return plan, response, nil
+			}
+		}
+
+		var err error
+		if r.passphraseText, err = cmdutil.PromptHidden(cmd, "Backup passphrase (leave empty if you do not have it)"); err != nil {
+			return api.ConfigResult{}, nil, err
+		}
+	}
+	return r.preview(cmd, conn)
 }
 
 // send uploads the backup to restore it, or to preview the restore if params.DryRun is set.
@@ -163,6 +177,9 @@ func (r *restoreJob) send(cmd *cobra.Command, conn *cmdutil.Connection, params *
 	params.XPassphrase = r.passphraseText
 	if r.skipAccess {
 		params.SkipAccess = &r.skipAccess
+	}
+	if r.withoutKeys && !r.oldNode {
+		params.WithoutKeys = &r.withoutKeys
 	}
 
 	p, stop := cmdutil.StartProgress(cmd.ErrOrStderr(), func(numBytes int64, seconds int) string {
@@ -294,6 +311,6 @@ func (r *restoreJob) backUpCurrentState(cmd *cobra.Command, conn *cmdutil.Connec
 		return "", false, false
 	}
 	file = filepath.Join(dir, fmt.Sprintf("before-restore-r%d.backup", plan.Revision))
-	h, _, err := backupToFile(cmd, conn, &api.CreateBackupParams{}, file)
+	h, _, err := backupToFile(cmd, conn, &api.CreateBackupParams{}, acceptAny, file)
 	return file, err == nil, err == nil && h.Zones+h.Services == 0
 }

@@ -48,12 +48,11 @@ func TestReadPasswordFromPipe(t *testing.T) {
 	}
 }
 
-// Existing backups may have been made with a byte-order mark in their passphrase.
-func TestPipedPassphraseKeepsItsBytes(t *testing.T) {
+func TestPipedPassphraseIsDecoded(t *testing.T) {
 	cmd := new(cobra.Command)
 	cmd.SetIn(strings.NewReader("\ufeffhorse\n"))
-	if got, err := (&PassphraseSource{Prompt: true}).Read(cmd); got != "\ufeffhorse" || err != nil {
-		t.Errorf("got %q and the error %v, want the mark and horse", got, err)
+	if got, err := (&PassphraseSource{Prompt: true}).Read(cmd); got != "horse" || err != nil {
+		t.Errorf("got %q and the error %v, want horse", got, err)
 	}
 }
 

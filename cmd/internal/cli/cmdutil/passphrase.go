@@ -3,10 +3,10 @@ package cmdutil
 import (
 	"fmt"
 	"os"
-	"strings"
-	"unicode"
 
 	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy/writes/backup"
 )
 
 // PassphraseSource holds the flags that select where the passphrase of a backup comes from. The passphrase itself is
@@ -27,35 +27,30 @@ func (p *PassphraseSource) AddFileFlag(c *cobra.Command) {
 
 // Read returns the passphrase from the file, a prompt or the environment, or "" if none was given.
 func (p *PassphraseSource) Read(cmd *cobra.Command) (string, error) {
-	secret, from := os.Getenv(PassphraseVariable), PassphraseVariable
+	text, from := os.Getenv(PassphraseVariable), PassphraseVariable
+	var err error
 	switch {
 	case p.file != "":
-		text, err := os.ReadFile(p.file)
-		if err != nil {
-			return "", err
-		}
-		secret, from = strings.TrimRight(string(text), "\r\n"), p.file
-		if strings.HasPrefix(secret, "\ufeff") { // kept, because existing backups may have been made with it
-			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s starts with a byte order mark, which counts as part of the passphrase\n", p.file)
-		}
+		var data []byte
+		data, err = os.ReadFile(p.file)
+		text, from = string(data), p.file
+	case p.Prompt && IsTerminal(cmd.InOrStdin()):
+		text, err = promptTwice(cmd, "Backup passphrase")
+		from = "your input"
 	case p.Prompt:
-		var err error
-		if IsTerminal(cmd.InOrStdin()) {
-			secret, err = promptTwice(cmd, "Backup passphrase")
-		} else {
-			secret, err = readPasswordLine(cmd.InOrStdin()) // not decoded, like a file
-		}
-		if err != nil {
-			return "", err
-		}
+		text, err = readPasswordLine(cmd.InOrStdin())
 		from = "your input"
 	}
-
-	switch {
-	case secret == "" && (p.file != "" || p.Prompt): // the backup would silently have no passphrase
-		return "", fmt.Errorf("there is no passphrase in %s", from)
-	case strings.ContainsFunc(secret, unicode.IsControl):
-		return "", fmt.Errorf("the passphrase in %s must be a single line of text, in UTF-8 and not UTF-16", from)
+	if err != nil {
+		return "", err
 	}
-	return secret, nil
+
+	switch secret, err := backup.ParsePassphrase([]byte(text)); {
+	case err != nil:
+		return "", fmt.Errorf("cannot use the passphrase in %s: %w", from, err)
+	case secret == "" && (p.file != "" || p.Prompt): // the backup would silently get another passphrase
+		return "", fmt.Errorf("there is no passphrase in %s", from)
+	default:
+		return secret, nil
+	}
 }

@@ -89,6 +89,7 @@ const phrases: Record<string, string> = {
   'address.keep': 'kept former address %',
   'bypass.dismiss': 'dismissed the warning about %',
   'passphrase.put': 'changed the backup passphrase',
+  'passphrase.show': 'read the backup passphrase',
   'schedules.resume': 'resumed scheduled drills',
   'verdict.resume': 'resumed %',
   'signal.put': 'set signal %',

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/timing"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
@@ -27,7 +28,10 @@ const (
 	backupRetry         = time.Minute      // after a failure
 	fileTimeLayout      = "20060102T150405Z"
 	fileSuffix          = ".backup"
+	diskReserve         = 64 << 20 // bytes that backups leave free
 )
+
+var diskSpace = host.DiskSpace // tests replace it
 
 // BackupScheduler writes backups on a schedule, and after each change of the key or the passphrase.
 // Nothing else in the node waits for it.
@@ -62,8 +66,8 @@ func (s *BackupScheduler) Run(ctx context.Context) error {
 			return
 		}
 
-		s.followPassphrase(state) // also without a schedule: schedule-backups writes the file before the restart
-		if s.Config.Dir != "" && (!now.Before(next) || s.outdated(state)) {
+		s.followPassphrase(state) // also without a schedule, because scripts may read the generated file
+		if s.Config.Scheduled() && (!now.Before(next) || s.outdated(state)) {
 			next = now.Add(backupCheckInterval)
 			s.writeIfDue(now)
 		}
@@ -182,12 +186,16 @@ func (s *BackupScheduler) listBackups(now time.Time) (list []time.Time, err erro
 // write writes a backup of state to a temporary file, and renames it once it is on disk.
 func (s *BackupScheduler) write(state *policy.State, now time.Time) error {
 	if err := s.passphrase.err; err != nil {
-		return fmt.Errorf("backup.passphraseFile: %w", err)
+		return err
+	}
+	if err := checkRoom(s.Config.Dir); err != nil {
+		return err
 	}
 
 	backupSpec := change.Backup{
 		Node: s.Node, Version: s.Version, TakenAt: now, History: s.Config.History,
-		Passphrase: s.passphrase.text, Salt: RandomBytes(backup.SaltSize), Open: s.Dir.Unseal,
+		Passphrase: s.passphrase.text, OfCluster: s.passphrase.kind == policy.PassphraseCluster,
+		Salt: RandomBytes(backup.SaltSize), Open: s.Dir.Unseal,
 	}
 
 	act := auditlog.LocalEntry{At: now.UTC(), Kind: auditlog.LocalBackup, Actor: "node/" + s.Node, Call: "schedule", Text: backupSpec.Describe(s.path(now))}
@@ -197,8 +205,16 @@ func (s *BackupScheduler) write(state *policy.State, now time.Time) error {
 
 	return atomicfile.Write(s.path(now), atomicfile.Options{Temp: s.Node + ".new", Durable: true}, func(f *os.File) error {
 		_, err := backupSpec.Write(f, state)
-		return err
+		return cmp.Or(err, checkRoom(s.Config.Dir))
 	})
+}
+
+// checkRoom returns an error if the disk that holds dir is so full that a backup would take space that Raft may need.
+func checkRoom(dir string) error {
+	if left, of := diskSpace(dir); left < min(diskReserve, of/10) {
+		return fmt.Errorf("its disk has only %d MiB left; free up space", left>>20)
+	}
+	return nil
 }
 
 // recordAttempt stores the result of an attempt made at now.
@@ -223,7 +239,7 @@ func (s *BackupScheduler) recordSealing(rotations backup.Rotations) {
 
 // Status describes the backups, or returns nil if none are scheduled. It does not wait for the disk.
 func (s *BackupScheduler) Status() *policy.BackupStatus {
-	if s.Config.Dir == "" {
+	if !s.Config.Scheduled() {
 		return nil
 	}
 
@@ -261,7 +277,7 @@ func (s *BackupScheduler) Warnings() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if s.err == nil && s.passphrase.kind == policy.PassphraseRetired {
+	if s.err == nil && s.passphrase.kind == policy.PassphraseRetired && s.Config.Scheduled() {
 		return []string{s.Config.PassphraseFile + " holds a passphrase that the cluster has replaced, so others may be able to open this node's backups; put the new one there"}
 	}
 	if s.err == nil {

@@ -3,6 +3,7 @@ package datadir
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -48,22 +49,22 @@ func (s *BackupScheduler) checkInherited() {
 	s.sealedWith = "?" // too short to be a passphrase
 }
 
-// resolvePassphrase updates the generated file, and then reads the configured one.
+// resolvePassphrase updates the generated file, and then reads the configured one, if there is one.
 func (s *BackupScheduler) resolvePassphrase(state *policy.State) passphrase {
-	var saveErr error
-	current, retired, keyErr := s.Dir.Passphrases(state)
-	if keyErr == nil {
-		saveErr = s.updateGenerated(current, retired)
+	current, retired, err := s.Dir.Passphrases(state)
+	if err != nil {
+		return passphrase{kind: policy.PassphraseUnknown, err: err}
 	}
 
+	saveErr := s.updateGenerated(current, retired)
 	file := s.Config.PassphraseFile
 	if file == "" {
-		return passphrase{kind: policy.PassphraseNone}
+		return passphrase{text: current, kind: policy.PassphraseCluster}
 	}
 
 	text, err := readPassphrase(file)
-	if err = cmp.Or(err, backup.CheckPassphrase(text), keyErr); err != nil {
-		return passphrase{kind: policy.PassphraseUnknown, err: err}
+	if err = cmp.Or(err, backup.CheckPassphrase(text)); err != nil {
+		return passphrase{kind: policy.PassphraseUnknown, err: fmt.Errorf("backup.passphraseFile: %w", err)}
 	}
 
 	switch {
@@ -100,9 +101,15 @@ func (s *BackupScheduler) updateGenerated(current string, retired []string) erro
 	return nil
 }
 
+// readPassphrase returns the passphrase in a file. A restore sends it in an HTTP header, which loses spaces at its ends.
 func readPassphrase(file string) (string, error) {
-	text, err := os.ReadFile(file)
-	return strings.TrimRight(string(text), "\r\n"), err
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return "", err
+	}
+
+	text, err := backup.ParsePassphrase(data)
+	return strings.Trim(text, " "), err
 }
 
 // PassphraseID returns a text that is equal on nodes with the same hand-written passphrase, or "" if this node has none.

@@ -35,7 +35,10 @@ func runAnew(t *testing.T, b *BackupScheduler, d time.Duration) *BackupScheduler
 func checkNewest(t *testing.T, b *BackupScheduler, files int, kind, want string) {
 	t.Helper()
 	status := b.Status()
-	text, _ := readPassphrase(b.Config.PassphraseFile)
+	text := want
+	if b.Config.PassphraseFile != "" {
+		text, _ = readPassphrase(b.Config.PassphraseFile)
+	}
 	if n := len(backupFiles(t, b.Config.Dir)); n != files || !status.Current || status.Passphrase != kind || text != want {
 		t.Fatalf("got %d backups, %+v and %q; want %d, a current one of the kind %s, and %q", n, status, text, files, kind, want)
 	}
@@ -48,6 +51,23 @@ func checkNewest(t *testing.T, b *BackupScheduler, files int, kind, want string)
 	if key, err := h.Lock.DeriveKey(want); err != nil || key.Check() != h.KeyCheck {
 		t.Errorf("%q does not open %s (%v)", want, status.File, err)
 	}
+}
+
+func TestBackupsHaveTheClustersPassphrase(t *testing.T) {
+	b := newTestBackupScheduler(t, nodeconfig.Backup{})
+	b.writeIfDue(time.Now())
+	checkNewest(t, b, 1, policy.PassphraseCluster, derivedPassphrase(b.Dir.Key()))
+	if b.Dir.Has(PassphraseFile) {
+		t.Error("the passphrase was written to a file that node.yaml does not name")
+	}
+}
+
+func TestBackupsWithPassphraseSavedOnWindows(t *testing.T) {
+	b := newTestBackupScheduler(t, nodeconfig.Backup{})
+	b.Config.PassphraseFile = b.Dir.Path("own")
+	nodetest.Must(t, b.Dir.Write("own", []byte("\ufeffwritten by hand \r\n  \r\n")))
+	b.writeIfDue(time.Now())
+	checkNewest(t, b, 1, policy.PassphraseOwn, "written by hand")
 }
 
 func TestBackupsFollowThePassphrase(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/internal/host"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/base/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/internal/node/local/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"
@@ -131,6 +132,24 @@ func TestBackupsFail(t *testing.T) {
 	b.writeIfDue(now.Add(25 * time.Hour))
 	if w := b.Warnings(); len(w) != 1 || !strings.Contains(w[0], "the newest is from 2026-01-02T03:05:05Z") {
 		t.Errorf("warnings = %q, want one that gives the time of the newest backup", w)
+	}
+}
+
+func TestBackupsLeaveRoomOnTheDisk(t *testing.T) {
+	b := newTestBackupScheduler(t, nodeconfig.Backup{Keep: 1})
+	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	b.writeIfDue(now)
+
+	t.Cleanup(func() { diskSpace = host.DiskSpace })
+	diskSpace = func(dir string) (left, of uint64) { // the new file takes the disk below the reserve
+		files, _ := os.ReadDir(dir)
+		return diskReserve + 1 - uint64(len(files)), 1 << 40
+	}
+
+	b.writeIfDue(now.Add(25 * time.Hour))
+	files := backupFiles(t, b.Config.Dir)
+	if w := b.Warnings(); len(files) != 1 || files[0] != "ns1-20260102T030405Z.backup" || len(w) != 1 || !strings.Contains(w[0], "MiB left") {
+		t.Errorf("got the files %q and the warnings %q, want only the first backup, and a warning", files, w)
 	}
 }
 

@@ -7,11 +7,13 @@ import (
 	"errors"
 	"os"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/host/atomicfile"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/writes/backup"
 )
 
 // derive returns a text that depends on a cluster key and a purpose, and reveals neither.
@@ -39,7 +41,7 @@ func (d *Dir) Passphrases(s *policy.State) (current string, retired []string, er
 	keys := WithKey(key, d.OldKeys(s)...) // a node that joins during a rekey has no spare key
 	for _, sealed := range s.Cluster.OldPassphrases {
 		if text, err := keys.Unseal(policy.PassphraseSealName, sealed); err == nil {
-			retired = append(retired, string(text))
+			retired = append(retired, strings.TrimPrefix(string(text), backup.ByteOrderMark))
 		}
 	}
 
@@ -48,7 +50,7 @@ func (d *Dir) Passphrases(s *policy.State) (current string, retired []string, er
 		if err != nil {
 			return "", nil, err
 		}
-		current = string(text)
+		current = strings.TrimPrefix(string(text), backup.ByteOrderMark)
 	}
 
 	slices.Reverse(retired)

@@ -250,7 +250,7 @@ func (c *Config) setDefaults() {
 	if c.Cluster.RaftMultiplier == 0 {
 		c.Cluster.RaftMultiplier = 1
 	}
-	c.Backup.setDefaults()
+	c.setBackupDefaults()
 
 	c.Probing.Reference = slices.Clone(c.Probing.Reference)
 	for i, target := range c.Probing.Reference {

@@ -25,6 +25,7 @@ func TestConfigDefaults(t *testing.T) {
 	want := Config{
 		Node: "ns1", Role: RoleNode, DataDir: "/d", DNS: DNS{}.WithDefaults(), API: API{Listen: "127.0.0.1:8080"},
 		Cluster: Cluster{Listen: "0.0.0.0:7300", Advertise: "192.0.2.1:7300", Grace: units.Duration(10 * time.Second), RaftMultiplier: 1, UpgradeAfter: units.Duration(24 * time.Hour)},
+		Backup:  Backup{Dir: "/d/backups", Every: units.Duration(24 * time.Hour), Keep: 7},
 	}
 	if !reflect.DeepEqual(*c, want) {
 		t.Errorf("%+v\nwant %+v", *c, want)
@@ -33,6 +34,26 @@ func TestConfigDefaults(t *testing.T) {
 	c, err = Parse([]byte("node: ns1\ndataDir: /d\ncluster: {listen: \"127.0.0.1:1\", bootstrap: true, grace: 2s}\n"), "node.yaml")
 	if err != nil || c.Cluster.Advertise != "127.0.0.1:1" || c.Cluster.Grace != units.Duration(2*time.Second) {
 		t.Errorf("Parse() = %+v, %v; want it to advertise its listen address, with a grace of 2s", c, err)
+	}
+}
+
+func TestEveryVoterTakesBackups(t *testing.T) {
+	for settings, want := range map[string]bool{
+		"":                                true,
+		"backup: {}":                      true,
+		"witness: true":                   true,
+		"backup: {disabled: true}":        false,
+		"edge: true":                      false,
+		"edge: true\nbackup: {every: 1h}": true,
+		"role: agent\nregion: eu":         false,
+	} {
+		c, err := Parse([]byte("node: ns1\ndataDir: /d\ncluster: {listen: \"127.0.0.1:1\", join: [\"127.0.0.1:2\"]}\n"+settings), "node.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := c.Backup.Scheduled(); got != want {
+			t.Errorf("with %q, Scheduled() = %t, want %t", settings, got, want)
+		}
 	}
 }
 
@@ -123,7 +144,7 @@ func TestConfigRules(t *testing.T) {
 		`probing: {resolvers: ["192.0.2.53"]}`:                            "/probing/resolvers/0",
 		`probing: {resolvers: ["dns.example.net:53"]}`:                    "/probing/resolvers/0",
 		`backup: {dir: /b}`:                                               "",
-		`backup: {every: 1h}`:                                             "/backup/dir",
+		`backup: {every: 1h}`:                                             "",
 		`backup: {dir: /b, every: 59s}`:                                   "/backup/every",
 		`backup: {dir: /b, keep: 1001}`:                                   "/backup/keep",
 		`dns: {lisen: ["127.0.0.1:53"]}`:                                  "/dns/lisen",

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -154,8 +155,12 @@ func RestrictedPaths(c Config) (list []error) {
 	}
 
 	check("dataDir", c.DataDir, true)
-	check("backup.dir", c.Backup.Dir, true)
-	check("backup.passphraseFile", c.Backup.PassphraseFile, false)
+	if c.Backup.Scheduled() {
+		if filepath.Dir(c.Backup.Dir) != filepath.Clean(c.DataDir) { // otherwise it would repeat the error above
+			check("backup.dir", c.Backup.Dir, true)
+		}
+		check("backup.passphraseFile", c.Backup.PassphraseFile, false)
+	}
 
 	if c.Dnstap != nil {
 		check("dnstap.address", strings.TrimPrefix(c.Dnstap.Address, "unix:"), false)

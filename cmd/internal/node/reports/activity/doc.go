@@ -40,9 +40,9 @@
 //   - login, role: The session's role. No other event with these fields has it.
 //   - login, cli: Only for `meridian login`: the address that asked for the code. `from` is then the approving browser's.
 //   - logout: Somebody has ended their session. The fields are those of `login`.
-//   - local-audit: Somebody has used break-glass access, or taken a backup that the cluster could not record. It has the
-//     fields of `login`, and these:
-//   - local-audit, kind: `break-glass` or `backup`.
+//   - local-audit: Somebody has used break-glass access, or has taken a backup or read its passphrase when the cluster
+//     could not record that. It has the fields of `login`, and these:
+//   - local-audit, kind: `break-glass`, `backup` or `passphrase`.
 //   - local-audit, text: What was done, and why.
 //   - refusal: The API has answered with 401, 403 or 429, or the node has refused a join token, a TSIG signature or a
 //     signed update. It has the fields of `login`, and these:

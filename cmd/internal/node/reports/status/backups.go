@@ -39,7 +39,7 @@ func passphraseNotes(s *policy.State, replies []rpc.Reply[rpc.StatusReply]) (not
 		}
 	}
 	if len(without) > 0 && (shared || len(own) > 0) {
-		notes = append(notes, fmt.Sprintf("the backups of %s have no passphrase, so only this cluster can decrypt them; set backup.passphraseFile", list(without)))
+		notes = append(notes, fmt.Sprintf("the backups of %s have no passphrase, so only this cluster can decrypt them; upgrade those nodes", list(without)))
 	}
 
 	slices.Sort(notes)

@@ -28,7 +28,7 @@ const (
 
 // AddLowDisk warns if the disk that holds dir is nearly full.
 func AddLowDisk(a *policy.Alarms, dir string) {
-	if left, of := diskSpace(dir); of > 0 && left < lowDisk && left < of/5 {
+	if left, of := host.DiskSpace(dir); of > 0 && left < lowDisk && left < of/5 {
 		alarm.DiskLow.Raise(a, "the disk of %s has %d of %d MiB left: free up space", dir, left>>20, of>>20)
 	}
 }

@@ -1,9 +1,9 @@
-package alarms
+package host
 
 import "golang.org/x/sys/unix"
 
-// diskSpace returns the free and total bytes of the file system that holds dir, or zeros if they are unknown.
-func diskSpace(dir string) (left, of uint64) {
+// DiskSpace returns the free and total bytes of the file system that holds dir, or zeros if they are unknown.
+func DiskSpace(dir string) (left, of uint64) {
 	var st unix.Statfs_t
 	if unix.Statfs(dir, &st) != nil {
 		return 0, 0
