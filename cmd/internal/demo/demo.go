@@ -179,6 +179,7 @@ func (d *demo) runNode(ctx context.Context, i int, opts node.Options) error {
 		Probing: node.Probing{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}},
 	}
 
+	cfg.Backup.PassphraseFile = filepath.Join(cfg.DataDir, node.PassphraseFile) // as after meridian init
 	if i > 0 {
 		cfg.Cluster.Join = []string{demoRegions[0].cluster}
 	}
