@@ -329,6 +329,18 @@ func renderVerdict(v tail.Verdict) *api.DrainVerdict {
 	out := &api.DrainVerdict{Result: v.Result, Text: v.Text, Below: v.Limit.Share, Floor: v.Limit.Floor, Rows: []api.TrafficRow{}, More: len(v.Rows) - shown}
 	out.Lasting = v.Lasting
 
+	// However many endpoints nothing measures, they must not crowd out a source that stands in the way.
+	rank := func(r *tail.Row) int {
+		switch {
+		case r.Kind == "":
+			return 1
+		case r.State(v.Limit) == tail.Gone:
+			return 2
+		}
+		return 0
+	}
+	slices.SortStableFunc(v.Rows, func(a, b tail.Row) int { return rank(&a) - rank(&b) })
+
 	for _, r := range v.Rows[:shown] {
 		row := api.TrafficRow{
 			Endpoint: r.Endpoint, Kind: r.Kind, Target: r.Target, Log: r.Log, Before: r.Before, Rate: r.Rate, Age: r.Age,

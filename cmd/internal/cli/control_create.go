@@ -15,13 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/model/feed"
-	"github.com/meridian-gtm/meridian/policy/model/tail"
 	"github.com/meridian-gtm/meridian/web/api"
 )
-
-// defaultUntilBelow is the threshold that --require-safe implies.
-const defaultUntilBelow = "1%"
 
 // controlFlags holds the flags shared by the commands that create a control: drain, share and force.
 type controlFlags struct {
@@ -31,10 +26,8 @@ type controlFlags struct {
 	steps               []int
 	pauseWhen, backWhen []string
 	breakGlass          cmdutil.BreakGlassFlags
-	wait, noWait, yes   bool
-	requireSafe         bool
-	untilBelow, timeout string
-	floor               float64
+	wait                waitFlags // for a drain
+	yes                 bool
 	dryRun              *cmdutil.DryRunner
 }
 
@@ -90,14 +83,11 @@ func (f *controlFlags) run(cmd *cobra.Command, g *cmdutil.GlobalFlags, target st
 	}
 
 	var wait *drainWait
-	if err == nil {
+	if err == nil && body.Action == "drain" {
 		wait, err = f.waitPlan()
 	}
 	if err == nil && f.breakGlass.Enabled && f.dryRun.Enabled {
 		err = errors.New("a break-glass drain does not support dry runs; to see its effect, run meridian explain NAME --assume drain:TARGET")
-	}
-	if err == nil && wait != nil && (body.StartsIn != "" || f.breakGlass.Enabled || body.Ramp != nil) {
-		err = errors.New("--wait cannot be used with --in, --at, --over, --steps or --break-glass; to wait for a scheduled or gradual drain, run meridian drain ID --wait")
 	}
 	if err == nil {
 		body.Target, err = g.ResolveTarget(cmd.Context(), target, nil)
@@ -112,43 +102,12 @@ func (f *controlFlags) run(cmd *cobra.Command, g *cmdutil.GlobalFlags, target st
 		return err
 	}
 
-	if wait != nil {
+	// With a threshold, a repeated command continues the drain that it was waiting for.
+	waits := body.StartsIn == "" && body.Ramp == nil && !body.GiveWay
+	if wait != nil && !f.breakGlass.Enabled && (waits || wait.asked || wait.floor != 0) {
 		body.UntilBelow, body.Floor = wait.percentage, wait.floor
 	}
 	return f.create(cmd, g, body, wait)
-}
-
-// waitPlan returns what the flags say to wait for, or nil.
-func (f *controlFlags) waitPlan() (*drainWait, error) {
-	w := drainWait{percentage: f.untilBelow, floor: f.floor, requireSafe: f.requireSafe}
-	if f.requireSafe {
-		w.percentage = cmp.Or(w.percentage, defaultUntilBelow)
-	}
-
-	if f.noWait && (f.wait || w.percentage != "") {
-		return nil, errors.New("--no-wait cannot be used with --wait, --until-below or --require-safe")
-	}
-	if f.requireSafe && f.body.GiveWay {
-		return nil, errors.New("--require-safe cannot be used with --give-way: clients can return at any time, so such a drain is never safe")
-	}
-	if f.floor != 0 && (w.percentage == "" || feed.CheckLoad(f.floor) != nil) {
-		return nil, errors.New("--floor needs --until-below, and a rate of 0 or more, such as 0.5")
-	}
-	if !f.wait && w.percentage == "" {
-		if f.timeout != "" {
-			return nil, errors.New("--timeout needs --wait or --until-below")
-		}
-		return nil, nil
-	}
-
-	var ok bool
-	if w.below, ok = tail.ParseShare(w.percentage); !ok && w.percentage != "" {
-		return nil, fmt.Errorf("--until-below %q is not a percentage above 0 and below 100, such as 1%%", f.untilBelow)
-	}
-	if f.timeout != "" && (w.timeout.UnmarshalText([]byte(f.timeout)) != nil || w.timeout <= 0) {
-		return nil, fmt.Errorf("--timeout %q is not a positive duration, such as 15m", f.timeout)
-	}
-	return &w, nil
 }
 
 // rampPlan returns the ramp that the flags describe, or nil if the change is not gradual.
@@ -172,7 +131,7 @@ func (f *controlFlags) rampPlan() (*api.RampPlan, error) {
 }
 
 // create creates a control and prints the result. Without --yes, it first confirms any outage that the control
-// would cause. If wait is not nil, it waits for the clients to leave.
+// would cause. If wait is not nil, it waits for the clients to leave, or says why it does not.
 func (f *controlFlags) create(cmd *cobra.Command, g *cmdutil.GlobalFlags, body api.ControlRequest, wait *drainWait) error {
 	conn, err := g.Connect()
 	if err != nil {
@@ -201,28 +160,36 @@ func (f *controlFlags) create(cmd *cobra.Command, g *cmdutil.GlobalFlags, body a
 	}
 
 	out := cmd.OutOrStdout()
-	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
-		if err == nil && wait != nil {
-			return awaitWindow(cmd, g, conn, controlOf(created), wait)
-		}
+	structured, err := g.PrintStructured(out, r.Body)
+	if err != nil {
 		return err
 	}
-
-	printCreatedControl(out, g, created)
-	if created.Local {
-		return nil
+	if !structured {
+		printCreatedControl(out, g, created)
 	}
+
+	drain, excuse := controlOf(created), ""
 	if wait != nil {
-		return awaitWindow(cmd, g, conn, controlOf(created), wait)
+		if excuse = wait.excuse(cmd.Context(), conn, drain); excuse == "" {
+			return wait.await(cmd, g, conn, drain)
+		}
 	}
 
-	printRemainingWait(out, created)
+	if !structured && !created.Local {
+		printRemainingWait(out, created)
+	}
+	if excuse != "" {
+		fmt.Fprintln(g.ProgressOutput(cmd), excuse)
+	}
 	return nil
 }
 
 // controlOf returns as much of a new control as a wait for it needs.
 func controlOf(created api.ControlCreated) api.Control {
-	return api.Control{Id: created.Id, Target: created.Target, Phase: api.ControlPhase(created.Phase), Window: created.Window, Handovers: created.Handovers}
+	return api.Control{
+		Id: created.Id, Target: created.Target, Phase: api.ControlPhase(created.Phase), Window: created.Window, Handovers: created.Handovers,
+		Covers: created.Covers, Ramp: created.Ramp, GiveWay: created.GiveWay, Local: created.Local,
+	}
 }
 
 // previewControl shows what call, the request that creates the control, would do.

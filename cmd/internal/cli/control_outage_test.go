@@ -112,7 +112,7 @@ func TestRequireSafe(t *testing.T) {
 }
 
 func TestRequireSafeNeedsAVerdict(t *testing.T) {
-	err := checkSafeToPowerOff(api.Control{Target: "pool/web"}, &drainWait{below: 0.01, requireSafe: true})
+	err := (&drainWait{measureAll: true, requireSafe: true}).checkCanSucceed(api.Control{Target: "pool/web", Window: api.Window{State: api.WindowStateDrained}})
 	if want := "the node gives no verdict"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %q", err, want)
 	}
@@ -120,7 +120,7 @@ func TestRequireSafeNeedsAVerdict(t *testing.T) {
 
 func TestWaitFailsBesideUnsteeredRecords(t *testing.T) {
 	drain := api.Control{Target: "pool/web", Verdict: &api.DrainVerdict{Unsteered: []string{"service www has unsteered clients"}}}
-	err := checkSafeToPowerOff(drain, &drainWait{})
+	err := new(drainWait).checkCanSucceed(drain)
 	if want := "unsteered clients. Give the servers"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %q", err, want)
 	}

@@ -32,25 +32,21 @@ TARGET is one of
 or a server's IP address or hostname, which covers it in every pool. A name alone, such as
 us-east, will do if only one target has it.
 
-The command returns once every reachable node has stopped serving TARGET. Resolvers can
-still serve cached answers for one TTL, called the TTL window. --wait counts down, and
-exits with 0 when the window closes. It exits with 1 if nodes are unreachable, a service
-is left with no working server, or one of its services still answers with a drained
-address through another pool.
+The command waits until the clients have left, and exits with 0 only then. First the answers
+that resolvers have cached must expire, which is called the TTL window. Then, wherever a log
+or load measures it, the traffic must fall below 1% (see meridian sidecar and meridian load
+pull). With --require-safe, every server must be measured, and the result must be safe, and
+not quiet, where the traffic has left but could return.
 
-Clients with open connections can stay after that. Add --until-below to also wait until
-every log and load of every drained server shows that they have left (see meridian
-sidecar and meridian load pull). While one is silent or missing it keeps waiting, and exits
-with 1 at --timeout. Repeat such a command, with --until-below and the same reason, to go
-on waiting for the same drain.
+It exits with 1, and the drain stays, ten minutes after the window or at --timeout. It does so
+sooner if nodes are unreachable or waiting cannot help: a primary stays, clients have no other
+working server, or another pool serves the same address. To go on waiting, repeat the command,
+or give the drain's ID in place of TARGET, and no reason.
 
-Use --require-safe before you power anything off. It waits in the same way, but exits with
-0 only if the result is safe, and not quiet, where the traffic has left but could return.
-No wait is held up by a server that is down, shows no traffic, and is under another drain
-whose cached answers have expired. Every wait fails if a change takes a server out of the drain.
-
-To wait for a drain that exists, give its ID in place of TARGET, and no reason. The command
-then also waits for a scheduled drain to start, and for a gradual one to take its last step.
+It returns at once, although clients may remain, with --no-wait, if all of TARGET's servers are
+down, or if the drain is scheduled, gradual, gives way or breaks glass. --wait, --until-below
+and --require-safe always wait, also for somebody to promote another primary. A break-glass
+drain cannot be waited for.
 
 Without --force, an immediate drain is refused if clients would leave working servers for
 none that work, or if its region is split from another. Once made, a drain holds even if
@@ -64,10 +60,10 @@ The steps also pause while clients would leave working servers for none that wor
 A paused drain continues one step's interval after the cause has cleared. --back-when
 applies until the last step, even during a pause.`,
 		Example: `  meridian drain us-east --reason "power maintenance" --for 2h
-  meridian drain 192.0.2.10 --reason "disk is failing" --require-safe --timeout 30m
+  meridian drain 192.0.2.10 --reason "disk is failing" && ssh 192.0.2.10 poweroff
   meridian drain provider/aws --in 2h --for 1h --reason "rehearsal"
   meridian drain region/us-east --over 10m --pause-when 'load:region/eu-central>90' --reason "moving out"
-  meridian drain c17 --require-safe --timeout 1h`,
+  meridian drain c17 --timeout 1h`,
 		Args: cobra.MatchAll(cmdutil.ExactlyOneArg("TARGET", targetForms), f.reasonOrID), ValidArgsFunction: cmdutil.CompleteArgs(g, cmdutil.TargetNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.namesDrain(cmd.Context(), g, args[0]) {
@@ -81,12 +77,7 @@ applies until the last step, even during a pause.`,
 	f.addRampFlags(c)
 	f.breakGlass.AddFlags(c)
 	c.Flags().BoolVar(&f.body.GiveWay, "give-way", false, "serve TARGET anyway while nothing else works")
-	c.Flags().BoolVar(&f.wait, "wait", false, "wait until cached answers have expired")
-	c.Flags().BoolVar(&f.noWait, "no-wait", false, "return at once, although clients may remain")
-	c.Flags().StringVar(&f.untilBelow, "until-below", "", "also wait until less than this share of the traffic remains, such as 1% (implies --wait)")
-	c.Flags().BoolVar(&f.requireSafe, "require-safe", false, "exit with 0 only once TARGET is safe to power off (implies --until-below "+defaultUntilBelow+")")
-	c.Flags().Float64Var(&f.floor, "floor", 0, "with --until-below: also accept this rate from a source, in its own unit, such as 0.5 requests/s")
-	c.Flags().StringVar(&f.timeout, "timeout", "", "stop waiting after this long, such as 15m, and exit with 1 (default: never)")
+	f.wait.addFlags(c)
 	return c
 }
 

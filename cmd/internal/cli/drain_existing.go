@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
-	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -38,7 +37,7 @@ func (f *controlFlags) namesDrain(ctx context.Context, g *cmdutil.GlobalFlags, t
 	}
 
 	_, err := g.ResolveTarget(ctx, text, nil)
-	return err != nil && (f.wait || f.requireSafe || f.untilBelow != "")
+	return err != nil && f.wait.asked()
 }
 
 // awaitExisting waits for the drain with an ID, as the flags say.
@@ -54,8 +53,9 @@ func (f *controlFlags) awaitExisting(cmd *cobra.Command, g *cmdutil.GlobalFlags,
 		return err
 	}
 	if wait == nil {
-		return fmt.Errorf("to wait for the drain %s, add --wait or --require-safe; to drain a target of that name, add --reason TEXT", id)
+		return fmt.Errorf("--no-wait leaves nothing to do for the drain %s; to drain a target of that name, add --reason TEXT", id)
 	}
+	wait.asked = true
 
 	conn, err := g.Connect()
 	if err != nil {
@@ -64,8 +64,12 @@ func (f *controlFlags) awaitExisting(cmd *cobra.Command, g *cmdutil.GlobalFlags,
 
 	v, r, err := cmdutil.Decode[api.Control](cmdutil.ReadResponse(conn.GetControl(cmd.Context(), id)))
 	switch {
+	case cmdutil.IsErrorKind(err, "not-found") && f.body.Reason == "":
+		return fmt.Errorf("%w; to drain a target of that name, add --reason TEXT", err)
 	case err != nil:
 		return err
+	case v.Local:
+		return errLocalWait
 	case v.Action != "drain":
 		return fmt.Errorf("%s is a %s of %s, and not a drain; see meridian get drains", id, v.Action, v.Target)
 	case v.GiveWay && wait.requireSafe:
@@ -76,54 +80,9 @@ func (f *controlFlags) awaitExisting(cmd *cobra.Command, g *cmdutil.GlobalFlags,
 		return err
 	}
 
-	if f.untilBelow == "" && wait.requireSafe && v.Verdict != nil { // the drain may have a threshold of its own
+	if f.wait.untilBelow == "" && v.Verdict != nil { // the drain may have a threshold of its own
 		wait.below, wait.floor = v.Verdict.Below, max(wait.floor, v.Verdict.Floor)
 		wait.percentage = fmt.Sprintf("%.6g%%", 100*wait.below)
 	}
-	return awaitWindow(cmd, g, conn, v, wait)
-}
-
-// pendingText says what a drain that has not taken full effect is waiting for. It returns "" for any other.
-func pendingText(v api.Control) string {
-	switch {
-	case isScheduled(v):
-		return "scheduled: it starts at " + cmdutil.FormatTime(v.StartsAt)
-	case v.Phase == api.ControlPhaseRamping:
-		return fmt.Sprintf("draining: at step %d of %d, which keeps %d %% of the clients", v.Ramp.Done, len(v.Ramp.Steps), *v.Kept)
-	case v.Phase == api.ControlPhasePaused:
-		return fmt.Sprintf("paused at %d %% of the clients: %s", *v.Kept, v.Problem)
-	case v.Code == message.NoDestination:
-		return "waiting: " + v.Problem
-	case v.Action == "drain" && v.Kept != nil && *v.Kept > 0 && len(v.Window.StillServed) > 0: // as after a restore
-		return fmt.Sprintf("stopped at %d %% of the clients, with no steps left; %s somebody drains %s fully", *v.Kept, needsAction, v.Target)
-	}
-	return ""
-}
-
-// checkStillDrains returns an error if a drain will not take out the servers that a wait is for.
-func checkStillDrains(v api.Control) error {
-	switch {
-	case v.Phase == api.ControlPhaseRefused:
-		return fmt.Errorf("do not power off %s: its drain %s was refused when it was due: %s", v.Target, v.Id, v.Problem)
-	case v.Phase == api.ControlPhaseReturning:
-		return fmt.Errorf("do not power off %s: its drain %s is ending, and the clients are returning", v.Target, v.Id)
-	case len(v.Escaped) > 0:
-		return fmt.Errorf("do not power off %s: a change has put %s in service outside the drain %s. Drain that too, or undo the change (meridian history). "+
-			"To wait for only what is left in %[1]s, drain it with another --reason", v.Target, cmdutil.ShortList(v.Escaped), v.Id)
-	}
-	return nil
-}
-
-// A skipList names each server that a wait leaves out, once.
-type skipList map[string]bool
-
-// news returns a line for each server that is switched off, and has not been named yet.
-func (named skipList) news(servers []api.SwitchedOff) (lines []string) {
-	for _, s := range servers {
-		if !named[s.Server] {
-			named[s.Server] = true
-			lines = append(lines, fmt.Sprintf("not waiting for %s, which is down, and stays drained by %s", s.Server, s.Control))
-		}
-	}
-	return lines
+	return wait.await(cmd, g, conn, v)
 }

@@ -144,7 +144,8 @@ func TestWaitForADrainByID(t *testing.T) {
 		n.run("drain "+id+" --wait --timeout 1ms", "", 0, "drained: cached answers have expired")
 		n.run("drain "+id+" --require-safe --timeout 1ms", "", 1, "traffic not measured")
 		n.run("drain "+id+" --wait --for 1h", "", 1, "--for is for a new drain")
-		n.run("drain "+id, "", 1, "add --wait or --require-safe")
+		n.run("drain "+id, "", 0, "drained: cached answers have expired")
+		n.run("drain "+id+" --no-wait", "", 1, "nothing to do")
 
 		n.run("undrain "+id+" --over 1h", "", 0)
 		n.run("drain "+id+" --wait", "", 1, "is ending")

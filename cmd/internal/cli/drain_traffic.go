@@ -32,11 +32,6 @@ func curveOf(t *api.Tail) *tail.Curve {
 	return c
 }
 
-// trafficLeft reports whether the verdict shows that a drain's traffic has left, and is safe if wait requires that.
-func trafficLeft(v api.Control, wait *drainWait) bool {
-	return v.Verdict != nil && (v.Verdict.Result == tail.Safe || (v.Verdict.Result == tail.Quiet && !wait.requireSafe))
-}
-
 // verdictText returns the reasons for a drain's verdict.
 func verdictText(v api.Control) string {
 	if v.Verdict == nil {
@@ -52,52 +47,6 @@ func unmeasuredVerdict(v api.Control) string {
 		parts = append(parts, v.Verdict.Bypasses...)
 	}
 	return strings.Join(parts, "; ")
-}
-
-// trafficWaitText says why drain --until-below is still waiting. Unless live is set, the text changes only in steps of
-// ten points, so that it does not flood a log.
-func trafficWaitText(v api.Control, live bool) string {
-	switch {
-	case v.Tail == nil:
-		return "waiting: " + notMeasuredText + " (see meridian sidecar and meridian load pull); " + needsAction + " something reports it"
-	case live:
-		return "waiting: " + verdictText(v) + sourceAdvice(v)
-	case v.Verdict == nil || len(v.Verdict.Rows) == 0:
-		return "waiting: the traffic has not left"
-	}
-
-	switch r := rowOf(v.Verdict.Rows[0]); {
-	case v.Verdict.Rows[0].State == tail.Gone:
-		return "waiting: " + v.Verdict.Text
-	case r.Log == tail.Dropped:
-		return "waiting: " + v.Verdict.Rows[0].Problem
-	case r.Silent:
-		return fmt.Sprintf("waiting: %s is silent", r.Source()) + sourceAdvice(v)
-	case v.Verdict.Rows[0].State == tail.Unknown:
-		return "waiting: no fresh, complete data for " + r.Endpoint + sourceAdvice(v)
-	case r.Before == nil || *r.Before == 0 || r.Rate == nil:
-		return "waiting: traffic still arrives, and none was measured before the drain"
-	case *r.Rate >= 0.9**r.Before:
-		return "waiting: at least 90% of the traffic remains"
-	default:
-		return fmt.Sprintf("waiting: less than %d%% of the traffic remains", int(*r.Rate / *r.Before * 10)*10+10)
-	}
-}
-
-// sourceAdvice returns the end of a line about a wait whose first obstacle is a source that is silent or missing, and
-// otherwise "".
-func sourceAdvice(v api.Control) string {
-	if v.Verdict == nil || len(v.Verdict.Rows) == 0 {
-		return ""
-	}
-
-	switch r := v.Verdict.Rows[0]; {
-	case r.Silent:
-		return "; " + needsAction + " it reports again, somebody retires it, or its server is down and has a drain of its own"
-	case r.Kind == "":
-		return "; " + needsAction + " something reports its traffic"
-	}
-	return ""
 }
 
 // rowOf converts a verdict's row from its API form.
@@ -133,16 +82,15 @@ func printRows(w io.Writer, v api.Control) {
 // printTail prints how the traffic at a control's target has left and, once the TTL window has closed, whether the
 // target is safe to power off.
 func printTail(w io.Writer, v api.Control) {
-	closed := v.Window.State == api.WindowStateDrained && v.Action == "drain"
+	printTraffic(w, v)
+	if line := verdictLine(v); line != "" {
+		fmt.Fprintln(w, line)
+	}
+}
+
+// printTraffic prints the table and the curve of the traffic at a control's target, if that is measured.
+func printTraffic(w io.Writer, v api.Control) {
 	if v.Tail == nil {
-		unsafe := v.Verdict != nil && v.Verdict.Result == tail.Unsafe
-		if closed && unsafe && (len(v.Outages) == 0 || len(v.Verdict.ServedThrough) > 0) { // outages have their own lines
-			fmt.Fprintln(w, "not safe to power off:", v.Verdict.Text)
-		} else if closed && trafficLeft(v, &drainWait{requireSafe: true}) { // all its servers are switched off
-			fmt.Fprintln(w, "safe to power off:", v.Verdict.Text)
-		} else if closed {
-			fmt.Fprintln(w, unmeasuredVerdict(v))
-		}
 		return
 	}
 
@@ -151,15 +99,27 @@ func printTail(w io.Writer, v api.Control) {
 	if line := c.Sparkline(sparklineWidth); line != "" {
 		fmt.Fprintf(w, "0s %s %v\n%s\n", line, v.Tail.ThroughAt.Sub(v.Tail.StartAt), c.Milestones())
 	}
+}
 
+// verdictLine returns the last line of printTail, or "" if there is nothing to say.
+func verdictLine(v api.Control) string {
+	closed := v.Window.State == api.WindowStateDrained && v.Action == "drain"
 	switch {
-	case !closed || v.Verdict == nil:
-		fmt.Fprintln(w, v.Tail.Text)
-	case v.Verdict.Result == tail.Safe:
-		fmt.Fprintln(w, "safe to power off:", v.Verdict.Text)
-	case v.Verdict.Result == tail.Quiet:
-		fmt.Fprintln(w, v.Verdict.Text)
-	default:
-		fmt.Fprintln(w, "not safe to power off:", v.Verdict.Text)
+	case !closed && v.Tail == nil:
+		return ""
+	case v.Tail != nil && (!closed || v.Verdict == nil):
+		return v.Tail.Text
+	case hasResult(v, tail.Safe):
+		return "safe to power off: " + v.Verdict.Text
+	case v.Tail == nil && (!hasResult(v, tail.Unsafe) || (len(v.Outages) > 0 && len(v.Verdict.ServedThrough) == 0)): // outages have their own lines
+		return unmeasuredVerdict(v)
+	case hasResult(v, tail.Quiet):
+		return v.Verdict.Text
 	}
+	return "not safe to power off: " + v.Verdict.Text
+}
+
+// hasResult reports whether a drain has a verdict with the given result.
+func hasResult(v api.Control, result string) bool {
+	return v.Verdict != nil && v.Verdict.Result == result
 }

@@ -381,7 +381,7 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, %s]}}]
 		want            string
 	}{
 		{"{pool: copy}, {pool: other}", "pool/main --wait", 1, "the answers of shop.example.com still have its addresses, through pool copy"},
-		{"{pool: other}, {pool: copy}", "pool/main --wait", 0, "not safe to power off: the same address is still served through server a (192.0.2.77) in pool copy"},
+		{"{pool: other}, {pool: copy}", "pool/main", 1, "do not power off pool/main: its addresses are still served through pool copy"},
 		{"{pool: other}, {pool: copy}", "pool/main --until-below 1%", 1, "still served through server a (192.0.2.77) in pool copy"},
 		{"{pool: copy}, {pool: other}", "192.0.2.77 --wait", 0, "Drained address/192.0.2.77"},
 	} {

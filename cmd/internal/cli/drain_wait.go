@@ -3,24 +3,17 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"os/signal"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/units"
-	"github.com/meridian-gtm/meridian/policy/model/tail"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -29,24 +22,73 @@ const (
 	minUnreachableWait = 30 * time.Second       // minimum wait for unreachable nodes
 )
 
-// unreachableTimeout returns how long to wait for unreachable nodes: the largest known TTL window, or at least
-// minUnreachableWait. Tests replace it.
+// overtime is how long a wait without --timeout goes on after the TTL window. Tests replace it.
+var overtime = 10 * time.Minute
+
+// unreachableTimeout returns how long to wait for unreachable nodes and silent sources: the largest known TTL window, or
+// at least minUnreachableWait. Tests replace it.
 var unreachableTimeout = func(w api.Window) time.Duration {
 	return max(minUnreachableWait, time.Duration(w.MaxTTL+1)*time.Second)
 }
 
-// drainWait says what to wait for besides the TTL window.
+// A drainWait waits for the clients of a drain to leave.
 type drainWait struct {
-	below       float64        // the share of the traffic that may remain; 0 if it does not matter
-	percentage  string         // the same, as the user wrote it
-	floor       float64        // a rate that may remain whatever its share is
-	timeout     units.Duration // 0 for none
-	requireSafe bool           // the verdict quiet is not enough
+	below      float64       // the share of the traffic that may remain
+	percentage string        // the same, as the user wrote it
+	floor      float64       // a rate that may remain whatever its share is
+	timeout    time.Duration // 0 for the default limit
+
+	asked       bool // the user has asked to wait, even in an emergency or for somebody to act
+	measureAll  bool // every server must be measured
+	requireSafe bool // the verdict quiet is not enough
+	forced      bool // the drain may have left clients without a working server
+
+	live         bool     // the progress is shown on a terminal
+	shownPercent int      // of the traffic, in the last line of progress; 0 if there was none
+	alternatives []string // the targets to drain instead, if a primary stays
+}
+
+// excuse returns the line that says why nobody waits for a new drain, or "" if the command should wait.
+func (wait *drainWait) excuse(ctx context.Context, conn *cmdutil.Connection, drain api.Control) string {
+	var why string
+	switch {
+	case wait.asked:
+		return ""
+	case drain.Local:
+		return "Not waiting, because this is a break-glass drain, so clients may remain."
+	case isScheduled(drain):
+		why = "the drain is scheduled"
+	case drain.Ramp != nil:
+		why = "the drain is gradual"
+	case drain.GiveWay:
+		why = "the drain gives way"
+	case isAllDown(ctx, conn, drain):
+		why = "all its servers are down"
+	default:
+		return ""
+	}
+	return fmt.Sprintf("Not waiting, because %s, so clients may remain. To wait for them: meridian drain %s", why, drain.Id)
+}
+
+// isAllDown reports whether a new drain covers servers, and all of them are down.
+func isAllDown(ctx context.Context, conn *cmdutil.Connection, drain api.Control) bool {
+	covers := drain.Covers
+	switch {
+	case covers == nil || covers.Count == 0:
+		return false
+	case slices.ContainsFunc(covers.Endpoints, func(e api.CoveredEndpoint) bool { return e.Measured != api.StatusDown }):
+		return false
+	case len(covers.Endpoints) == covers.Count:
+		return true
+	}
+
+	v, _, err := cmdutil.Decode[api.Control](cmdutil.ReadResponse(conn.GetControl(ctx, drain.Id)))
+	return err == nil && v.Label != nil && v.Label.DrainedDown == v.Covers.Count
 }
 
 // announce says what the wait for a drain is for, and how long it may take.
 func (wait *drainWait) announce(cmd *cobra.Command, drain api.Control) {
-	w, limit := drain.Window, time.Duration(wait.timeout)
+	w, limit := drain.Window, wait.timeout
 	what := fmt.Sprintf("the TTL window of %s to close", drain.Target)
 	switch {
 	case drain.Phase != api.ControlPhaseInForce:
@@ -56,22 +98,26 @@ func (wait *drainWait) announce(cmd *cobra.Command, drain api.Control) {
 		limit = cmp.Or(limit, unreachableTimeout(w))
 	case len(drain.Handovers) > 0:
 		what = "a new primary, and then for " + what
-	case w.State == api.WindowStateDraining && !w.ClosesAt.IsZero():
-		what += " at " + cmdutil.FormatTime(w.ClosesAt)
 	}
 
-	if wait.below > 0 {
+	switch {
+	case wait.requireSafe:
+		what += ", and for its traffic to fall below " + wait.percentage + " so that it is safe to power off"
+	case wait.measureAll:
 		what += ", and for its traffic to fall below " + wait.percentage
+	default:
+		what += ", and for any measured traffic to leave"
 	}
-	if wait.requireSafe {
-		what += " so that it is safe to power off"
+
+	if limit > 0 {
+		cmdutil.AnnounceWait(cmd, what, limit)
+	} else {
+		fmt.Fprintf(cmd.ErrOrStderr(), "Waiting for %s. The time limit is %s beyond the window.\n", what, units.Duration(overtime).Brief())
 	}
-	cmdutil.AnnounceWait(cmd, what, limit)
 }
 
-// awaitWindow prints the state of a drain's TTL window until it closes, and until traffic is low enough. It fails if
-// nodes stay unreachable past the timeout, the drain is lifted or loses a server, or the drained servers are still needed.
-func awaitWindow(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, drain api.Control, wait *drainWait) error {
+// await shows the progress of a drain until its clients have left, and fails if they have not.
+func (wait *drainWait) await(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Connection, drain api.Control) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 
@@ -79,108 +125,88 @@ func awaitWindow(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *cmdutil.Conne
 	out := g.ProgressOutput(cmd)
 	progress := progressLine{w: out, live: cmdutil.IsTerminal(out)}
 	defer progress.end()
+	wait.live = progress.live
 
-	id, skipped := drain.Id, skipList{}
 	began := time.Now()
-	inForce := began // when the drain was last seen without its full effect
+	due, since := began, began // when cached answers should have expired; when the last outcome was first seen
+	var last drainOutcome
+	skipped := skipList{}
 	for {
-		v, err := pollControl(ctx, conn, id, wait)
-		switch {
-		case ctx.Err() != nil:
-			return errors.New("stopped waiting because the command was interrupted; the drain itself is still active (see meridian get drains)")
-		case err != nil && !cmdutil.IsTransient(err):
-			return fmt.Errorf("stopped waiting for %s: %w", id, err)
-		case err != nil:
-			v.Window = api.Window{State: api.WindowStatePublishing}
+		v, err := wait.poll(ctx, conn, drain.Id)
+		if ctx.Err() != nil {
+			return fmt.Errorf("stopped waiting because the command was interrupted, so clients may remain. %s", wait.resumeAdvice(drain.Id))
 		}
 
-		if err := checkStillDrains(v); err != nil {
-			return err
+		now := wait.outcome(drain.Id, v, err)
+		if now.err == nil || last.err == nil || now.patience != last.patience {
+			since = time.Now()
 		}
+		last, due = now, dueTime(v, due)
+
 		if v.Verdict != nil {
 			progress.printLines(skipped.news(v.Verdict.Skipped))
 		}
+		progress.show(now.text)
 
-		w, pending := v.Window, pendingText(v)
-		if pending != "" {
-			inForce = time.Now()
+		deadline := due.Add(overtime)
+		if wait.timeout > 0 {
+			deadline = began.Add(wait.timeout)
 		}
 
-		text := cmp.Or(pending, windowText(w, v.Covers, progress.live)+overrideAdvice(v)+stopAdvice(w))
-		done := pending == "" && (w.State == api.WindowStateDrained || v.GaveWay)
-		if done && wait.below > 0 && checkSafeToPowerOff(v, wait) == nil && !trafficLeft(v, wait) {
-			done, text = false, trafficWaitText(v, progress.live)
-		}
-
-		handovers, late := handoverProgress(v, time.Since(inForce))
-		text = cmp.Or(handovers, text)
-		progress.show(text)
-
-		switch {
-		case late != nil:
-			return late
-		case done:
+		switch late := !time.Now().Before(deadline); {
+		case now.left:
 			progress.end()
-			printDrainResult(cmd, g, v, wait)
-			return checkSafeToPowerOff(v, wait)
-		case wait.timeout > 0 && time.Since(began) >= time.Duration(wait.timeout):
+			printDrainResult(cmd, g, v)
+			return nil
+		case now.err != nil && (late || time.Since(since) >= now.patience):
 			progress.end()
-			if pending == "" && w.State == api.WindowStateDrained {
+			printRows(out, v)
+			return now.err
+		case late:
+			progress.end()
+			if pendingText(v) == "" && v.Window.State == api.WindowStateDrained {
 				printRows(out, v)
-				text = verdictText(v)
+				now.text = verdictText(v)
 			}
-			return fmt.Errorf("stopped waiting after %v: %s. The drain is still active (meridian get drain %s)", wait.timeout, text, id)
-		case w.State == api.WindowStateIncomplete && wait.timeout == 0 && time.Since(inForce) > unreachableTimeout(w):
-			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. See what they answer with meridian dig NAME. On each that still runs, repeat the drain with --break-glass, or stop it so that resolvers ask the others%s", cmdutil.ShortList(unconfirmedNodes(w)), stopAdvice(w))
+
+			return fmt.Errorf("stopped waiting after %v: %s. %s\nTo accept a trickle of traffic, add --floor RATE. To drain without waiting, use --no-wait",
+				cmp.Or(wait.timeout, time.Since(began).Round(time.Second)), now.text, wait.resumeAdvice(drain.Id))
 		}
 
 		select {
 		case <-ctx.Done():
-		case <-time.After(pollDelay(w)):
+		case <-time.After(pollDelay(v.Window)):
 		}
 	}
 }
 
-// stopAdvice returns the end of a line about a window: how to go on without its unreachable nodes, or whose word it
-// rests on.
-func stopAdvice(w api.Window) string {
-	if w.State == api.WindowStateIncomplete {
-		return "; " + tail.ConfirmAdvice(unconfirmedNodes(w))
+// resumeAdvice says that a drain outlasts its wait, and how to wait again.
+func (wait *drainWait) resumeAdvice(id string) string {
+	line := "meridian drain " + id
+	if wait.requireSafe {
+		line += " --require-safe"
+	} else if wait.measureAll {
+		line += " --until-below " + wait.percentage
 	}
-
-	var statements []string
-	for _, n := range w.Nodes {
-		statements = append(statements, n.Stopped)
-	}
-	return stoppedText(statements)
+	return "The drain is still active; to go on waiting, run " + line
 }
 
-// stoppedText returns the end of a line with the first few statements that nodes are off. It skips empty ones.
-func stoppedText(statements []string) (text string) {
-	const maxStatements = 3
-	statements = slices.DeleteFunc(statements, func(s string) bool { return s == "" })
-	for i, s := range statements {
-		if i == maxStatements {
-			return fmt.Sprintf("%s; likewise for %d more", text, len(statements)-i)
-		}
-		text += "; " + s
-	}
-	return text
-}
-
-// overrideAdvice returns the end of a line about a drain that other controls keep in the answers, and otherwise "".
-func overrideAdvice(v api.Control) string {
-	if len(v.OverriddenBy) == 0 || len(v.Window.StillServed) == 0 {
-		return ""
-	}
-	return "; " + needsAction + " somebody lifts " + cmdutil.ShortList(v.OverriddenBy)
-}
-
-// pollControl returns a control whose verdict, once the TTL window has closed, is by the threshold in wait.
-func pollControl(ctx context.Context, conn *cmdutil.Connection, id string, wait *drainWait) (api.Control, error) {
+// poll returns a drain whose verdict, once the TTL window has closed, is by the wait's threshold. If a primary stays, it
+// also looks up what to drain instead.
+func (wait *drainWait) poll(ctx context.Context, conn *cmdutil.Connection, id string) (api.Control, error) {
 	v, _, err := cmdutil.Decode[api.Control](cmdutil.ReadResponse(conn.GetControl(ctx, id)))
-	if err != nil || wait.below == 0 || v.Verdict == nil || v.Window.State != api.WindowStateDrained || (v.Verdict.Below == wait.below && v.Verdict.Floor == wait.floor) {
-		return v, err
+	if err != nil {
+		return api.Control{}, err
+	}
+
+	if primaries := stayingPrimaries(v); len(primaries) > 0 && wait.alternatives == nil {
+		if cfg, err := conn.Config(ctx); err == nil {
+			wait.alternatives = targetsWithout(&cfg, v, primaries)
+		}
+	}
+
+	if v.Verdict == nil || v.Window.State != api.WindowStateDrained || (v.Verdict.Below == wait.below && v.Verdict.Floor == wait.floor) {
+		return v, nil
 	}
 
 	verdict, _, err := cmdutil.Decode[api.DrainVerdict](cmdutil.ReadResponse(conn.GetVerdict(ctx, id, &api.GetVerdictParams{Below: wait.percentage, Floor: wait.floor})))
@@ -192,17 +218,16 @@ func pollControl(ctx context.Context, conn *cmdutil.Connection, id string, wait 
 	return v, nil
 }
 
-// printDrainResult prints the remaining traffic of a finished drain, and any reasons not to power its target off yet.
-func printDrainResult(cmd *cobra.Command, g *cmdutil.GlobalFlags, v api.Control, wait *drainWait) {
-	if g.Output != "table" && wait.below == 0 && v.Tail != nil && !trafficLeft(v, &drainWait{below: tail.SafeShare}) {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning: not safe to power off:", verdictText(v))
-	} else {
-		printTail(g.ProgressOutput(cmd), v)
+// dueTime returns the latest time at which a drain is known to make progress by itself, or earliest if that is later.
+func dueTime(v api.Control, earliest time.Time) time.Time {
+	times := []time.Time{earliest, v.StartsAt, v.Window.ClosesAt}
+	if v.Phase == api.ControlPhaseRamping {
+		times = append(times, v.Ramp.NextAt)
 	}
-
-	if v.GiveWay && len(v.Outages) == 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: this drain gives way, so clients return to %s if nothing else works for them. Before you power it off, drain it without --give-way.\n", v.Target)
+	for _, h := range v.Handovers {
+		times = append(times, h.Until)
 	}
+	return slices.MaxFunc(times, time.Time.Compare)
 }
 
 // pollDelay returns the time until the next poll, which comes early if w is about to close.
@@ -213,180 +238,27 @@ func pollDelay(w api.Window) time.Duration {
 	return windowPollInterval
 }
 
-// windowText describes a TTL window's state on one line. If live is set, it shows a countdown instead of the closing
-// time.
-func windowText(w api.Window, covers *api.Coverage, live bool) string {
-	switch w.State {
-	case api.WindowStateDrained:
-		return "drained: cached answers have expired at every resolver that honours TTLs"
-	case api.WindowStateIncomplete:
-		return "incomplete: " + cmdutil.ShortList(unconfirmedNodes(w)) + " cannot be reached"
-	case api.WindowStateDraining:
-		serves := func(n api.NodeWindow) bool { return len(n.StillServed) > 0 }
-		if len(w.StillServed) > 0 && len(w.Nodes) > 0 && !slices.ContainsFunc(w.Nodes, serves) {
-			return "draining: waiting for secondaries to drop " + coveredServers(covers, w.StillServed) + " (meridian zone transfer status)"
-		}
-		if len(w.StillServed) > 0 {
-			return "draining: still serving " + coveredServers(covers, w.StillServed) + " because nothing else is available or something overrides the drain"
-		}
-		if live {
-			return fmt.Sprintf("draining: the TTL window closes in %v (largest TTL %d s)", max(0, time.Until(w.ClosesAt)).Round(time.Second), w.MaxTTL)
-		}
+// printDrainResult prints the evidence that the clients of a drain have left.
+func printDrainResult(cmd *cobra.Command, g *cmdutil.GlobalFlags, v api.Control) {
+	out := g.ProgressOutput(cmd)
+	printTraffic(out, v)
+	fmt.Fprintln(out, resultLine(v))
 
-		return fmt.Sprintf("draining: the TTL window closes at %s (largest TTL %d s)",
-			cmdutil.FormatTime(w.ClosesAt), w.MaxTTL)
+	if v.GiveWay && len(v.Outages) == 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: this drain gives way, so clients return to %s if nothing else works for them. Before you power it off, drain it without --give-way.\n", v.Target)
 	}
-
-	var behind []string
-	for _, n := range w.Nodes {
-		if n.Reachable && (n.PublishedAt.IsZero() || n.JournalledAt.IsZero()) {
-			behind = append(behind, n.Node)
-		}
-	}
-
-	if len(behind) == 0 {
-		return "publishing"
-	}
-	return "publishing: " + cmdutil.ShortList(behind) + " still pending"
 }
 
-// coveredServers names the servers of some endpoints of a control. Those that covers does not name keep their IDs.
-func coveredServers(covers *api.Coverage, endpoints []string) string {
-	known := map[string]string{}
-	if covers != nil {
-		for _, e := range covers.Endpoints {
-			known[e.Endpoint] = e.Server
+// A skipList names each server that a wait leaves out, once.
+type skipList map[string]bool
+
+// news returns a line for each server that is switched off, and has not been named yet.
+func (named skipList) news(servers []api.SwitchedOff) (lines []string) {
+	for _, s := range servers {
+		if !named[s.Server] {
+			named[s.Server] = true
+			lines = append(lines, fmt.Sprintf("not waiting for %s, which is down, and stays drained by %s", s.Server, s.Control))
 		}
 	}
-
-	var names []string
-	for _, id := range endpoints {
-		names = append(names, cmp.Or(known[id], id))
-	}
-	return strings.Join(sortedDistinct(names), ", ")
-}
-
-// unconfirmedNodes returns the unreachable nodes that have not confirmed publishing the control.
-func unconfirmedNodes(w api.Window) (names []string) {
-	for _, n := range w.Nodes {
-		if !n.Reachable && (n.PublishedAt.IsZero() || n.JournalledAt.IsZero()) {
-			names = append(names, n.Node)
-		}
-	}
-	slices.Sort(names)
-	return names
-}
-
-// printWindow prints each node's progress with a control, and the state of its TTL window. Edges are summarized.
-func printWindow(w io.Writer, v api.Control) {
-	printEdgeWindows(w, v)
-
-	var rows [][]string
-	for _, n := range slices.SortedFunc(slices.Values(v.Window.Nodes), func(a, b api.NodeWindow) int { return strings.Compare(a.Node, b.Node) }) {
-		if n.Edge {
-			continue
-		}
-
-		state := "live"
-		switch {
-		case n.Stopped != "":
-			state = n.Stopped
-		case !n.Reachable:
-			state = "cannot be reached: " + n.Error
-		case n.PublishedAt.IsZero() || n.JournalledAt.IsZero():
-			state = "pending: " + n.Error
-		case len(n.StillServed) > 0:
-			state = "still serving " + coveredServers(v.Covers, n.StillServed)
-		}
-		rows = append(rows, []string{n.Node, formatTimeOfDay(n.PublishedAt), fmt.Sprint(n.MaxTTL), formatTimeOfDay(n.LastAnswerAt), formatTimeOfDay(n.ClosesAt), state})
-	}
-
-	if len(rows) > 0 {
-		cmdutil.PrintTable(w, []string{"NODE", "PUBLISHED", "TTL", "LAST ANSWER", "CLOSES", "STATE"}, rows)
-	}
-
-	handovers, _ := handoverProgress(v, 0)
-	fmt.Fprintln(w, cmp.Or(handovers, windowText(v.Window, v.Covers, false)))
-	printTail(w, v)
-}
-
-// printEdgeWindows prints a line for each state in which some edges are, problems first.
-func printEdgeWindows(w io.Writer, v api.Control) {
-	var unreachable, pending, serving, stopped, live, served []string
-	for _, n := range v.Window.Nodes {
-		switch {
-		case !n.Edge:
-		case n.Stopped != "":
-			stopped = append(stopped, n.Node)
-		case !n.Reachable:
-			unreachable = append(unreachable, n.Node)
-		case n.PublishedAt.IsZero() || n.JournalledAt.IsZero():
-			pending = append(pending, n.Node)
-		case len(n.StillServed) > 0:
-			serving = append(serving, n.Node)
-			served = append(served, n.StillServed...)
-		default:
-			live = append(live, n.Node)
-		}
-	}
-
-	line := func(names []string, state string) {
-		if len(names) > 0 {
-			fmt.Fprintf(w, "%s: %s\n", cmdutil.EdgeList(names), state)
-		}
-	}
-
-	line(unreachable, "cannot be reached")
-	line(pending, "pending")
-	line(serving, "still serving "+coveredServers(v.Covers, served))
-	line(stopped, "stopped")
-	line(live, "live")
-}
-
-// windowsKind defines get windows, which lists the endpoints that left the answers and when cached answers expire.
-var windowsKind = resourceKind{
-	name: "windows",
-	list: func(c *cmdutil.Connection, ctx context.Context) (*http.Response, error) { return c.ListWindows(ctx) },
-
-	heading: []string{"SERVICE", "ENDPOINT", "CAUSE", "PUBLISHED", "TTL", "LAST ANSWER", "CLOSES"},
-	rows: rowPerItem(func(d api.Departure) []string {
-		cause := d.Cause
-		if id, ok := strings.CutPrefix(d.By, "control/"); ok {
-			cause += " " + id
-		}
-
-		published, closes := formatTimeOfDay(d.PublishedAt), formatTimeOfDay(d.ClosesAt)
-		if len(d.Unconfirmed) > 0 {
-			published = "unknown"
-		}
-		if awaited := slices.Concat(d.Unconfirmed, policy.SecondaryWindow{Behind: d.AwaitedZones}.Serving()); len(awaited) > 0 {
-			closes = "unknown: not confirmed by " + cmdutil.ShortList(awaited)
-		}
-
-		var statements []string
-		for _, n := range d.Nodes {
-			statements = append(statements, n.Stopped)
-		}
-		closes += stoppedText(statements)
-
-		return []string{d.Service, policy.EndpointPath(d.Endpoint), cause, published, fmt.Sprint(d.MaxTTL), formatTimeOfDay(d.LastAnswerAt), closes}
-	}),
-}
-
-// printControlAndWindow prints a control's details and TTL window from a JSON response.
-func printControlAndWindow(w io.Writer, body []byte) error {
-	var v api.Control
-	err := json.Unmarshal(body, &v)
-	printControlDetails(w, v)
-	fmt.Fprintln(w)
-	printWindow(w, v)
-	return err
-}
-
-// formatTimeOfDay formats a UTC time of day to a tenth of a second, or as "-" if it is zero.
-func formatTimeOfDay(t time.Time) string {
-	if t.IsZero() {
-		return "-"
-	}
-	return t.UTC().Format("15:04:05.0Z")
+	return lines
 }

@@ -1,12 +1,19 @@
 package cli
 
 import (
+	"fmt"
 	"log/slog"
+	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -20,18 +27,249 @@ func TestDrainWaits(t *testing.T) {
 	defer func() { unreachableTimeout = before }()
 	unreachableTimeout = func(api.Window) time.Duration { return 0 }
 
-	out, code := runLine(t, s.URL, "drain region/us-east --reason x --wait", "")
+	out, code := runLine(t, s.URL, "drain region/us-east --reason x", "")
 	if code != 0 || !strings.HasSuffix(out, "drained: cached answers have expired at every resolver that honours TTLs\nDNS caches have expired; traffic not measured\n") {
-		t.Errorf("drain --wait: exit code %d, want 0 and the notice that caches have expired: %s", code, out)
+		t.Errorf("drain: exit code %d, want 0 and the notice that caches have expired: %s", code, out)
 	}
 	runLine(t, s.URL, "undrain region/us-east", "")
 	node.SetUnreachable("ns3", true)
-	out, code = runLine(t, s.URL, "drain region/us-east --reason x --wait", "")
+	out, code = runLine(t, s.URL, "drain region/us-east --reason x", "")
 	if code != 1 || !strings.Contains(out, "incomplete: ns3 cannot be reached; if it is off, run meridian cluster confirm-stopped ns3\n") || !strings.Contains(out, "Error: cannot confirm the drain on unreachable nodes: ns3") {
-		t.Errorf("drain --wait without ns3: exit code %d, want 1 and an error that names ns3: %s", code, out)
+		t.Errorf("drain without ns3: exit code %d, want 1 and an error that names ns3: %s", code, out)
 	}
-	if out, code = runLine(t, s.URL, "drain region/us-east --reason x --wait --in 1h", ""); code != 1 || !strings.Contains(out, "--wait cannot be used with --in") {
-		t.Errorf("drain --wait --in: exit code %d, want 1 and a refusal of the two flags: %s", code, out)
+}
+
+// measure gives the servers a and b of us-east logs in which so many of 100 requests a second outlast the next drain. A
+// negative number stands for no log.
+func (n teamNode) measure(a, b int) {
+	start := time.Unix(0, n.State().Clock).Add(time.Second)
+	n.SetTime(start.Add(200 * time.Second))
+	for name, rate := range map[string]int{"a": a, "b": b} {
+		if rate >= 0 {
+			logTraffic(n.Node, "endpoint/web-us-east/"+name, start, 100, rate)
+		}
+	}
+}
+
+func TestDrainWaitsForWhatIsMeasured(t *testing.T) {
+	defer func(before time.Duration) { overtime = before }(overtime)
+	overtime = 0
+
+	for _, c := range []struct {
+		a, b  int
+		flags string
+		code  int
+		want  string
+	}{
+		{0, 0, "", 0, "\nsafe to power off: "},
+		{0, 50, "", 1, "traffic is at 50%"},
+		{0, 50, "--wait", 1, "add --floor RATE. To drain without waiting, use --no-wait"},
+		{0, 50, "-o json", 1, "The drain is still active"},
+		{0, 3, "--floor 3", 0, "\nsafe to power off: "},
+		{0, 50, "--no-wait", 0, "Drained"},
+		{0, -1, "", 0, "traffic not measured at web-us-east/b"},
+		{50, -1, "", 1, "traffic is at 50%"},
+		{0, -1, "--require-safe", 1, "no fresh data for endpoint/web-us-east/b"},
+		{0, -1, "--until-below 1%", 1, "no fresh data for endpoint/web-us-east/b"},
+	} {
+		n := newTeamNode(t)
+		n.measure(c.a, c.b)
+		if out := n.run("drain region/us-east --reason x "+c.flags, "", c.code, c.want); c.code == 0 && strings.Contains(out, "not safe") {
+			t.Errorf("case %+v: the drain succeeds, but says that it is not safe:\n%s", c, out)
+		}
+
+		n.run("drain region/us-east --reason x --floor 100", "", 0)
+		if got := len(controlsOf(t, n.addr)); got != 1 {
+			t.Errorf("case %+v: got %d drains after a repetition, want 1", c, got)
+		}
+	}
+}
+
+func TestSilentLogBehindManyUnmeasuredServers(t *testing.T) {
+	defer func(before func(api.Window) time.Duration) { unreachableTimeout = before }(unreachableTimeout)
+	unreachableTimeout = func(api.Window) time.Duration { return 0 }
+
+	var servers []string
+	for i := range 250 {
+		servers = append(servers, fmt.Sprintf("{name: s%03d, address: 203.0.113.%d}", i, i+1))
+	}
+
+	n := newTeamNode(t)
+	n.run("apply -f - --yes", "pools: [{name: many, region: us-east, endpoints: ["+strings.Join(servers, ", ")+"]}]", 0)
+	start := time.Unix(0, n.State().Clock)
+	logTraffic(n.Node, "endpoint/web-us-east/b", start, 100, 0)
+	n.SetTime(start.Add(time.Hour))
+
+	n.run("drain region/us-east --reason x", "", 1, "clients may remain: the unnamed log is silent")
+}
+
+func TestSilentLogOfADeadServer(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	n.SetVerdict("web-us-east/b@web", policy.Down)
+	start := time.Unix(0, n.State().Clock)
+	logTraffic(n.Node, "endpoint/web-us-east/b", start, 100, 0)
+	n.SetTime(start.Add(time.Hour))
+
+	n.run("drain region/us-east --reason x --timeout 1ms", "", 0, "traffic not measured at")
+	n.run("drain region/us-east --reason x --timeout 1ms --require-safe", "", 1, "silent")
+}
+
+func TestDrainThatNobodyWaitsFor(t *testing.T) {
+	t.Parallel()
+	for flags, why := range map[string]string{
+		"":           "all its servers are down",
+		"--in 1h":    "the drain is scheduled",
+		"--over 1h":  "the drain is gradual",
+		"--give-way": "the drain gives way",
+	} {
+		for _, more := range []string{"", "-o json", "--wait"} {
+			n := newTeamNode(t)
+			if flags == "" {
+				n.SetVerdict("web-us-east/a@web", policy.Down)
+				n.SetVerdict("web-us-east/b@web", policy.Down)
+			}
+			n.SetTime(time.Unix(0, n.State().Clock)) // the window stays open
+
+			line := "drain region/us-east --reason x --timeout 1ms " + flags + " " + more
+			if more == "--wait" {
+				n.run(line, "", 1, "stopped waiting after 1ms")
+			} else {
+				n.run(line, "", 0, why+", so clients may remain")
+			}
+		}
+	}
+}
+
+func TestContradictoryWaitFlags(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	for _, flag := range []string{"--wait", "--require-safe", "--until-below 5%", "--floor 1", "--timeout 1m"} {
+		n.run("drain region/us-east --reason x --no-wait "+flag, "", 1, "--no-wait cannot be used with")
+	}
+	for _, floor := range []string{"-1", "NaN", "Inf"} {
+		n.run("drain region/us-east --reason x --floor "+floor, "", 1, "is not a rate")
+	}
+
+	if controls := controlsOf(t, n.addr); len(controls) > 0 {
+		t.Errorf("got the controls %+v, want none", controls)
+	}
+}
+
+func TestDrainEndsBeforeItsWindow(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	n.SetTime(time.Unix(0, n.State().Clock))
+	n.run("drain region/us-east --reason x --for 10s", "", 1, "Error: do not power off", "repeat it with a longer --for")
+	n.run("drain region/us-east --reason x --for 10s --wait --timeout 1ms", "", 1, "stopped waiting after 1ms", "repeat it with a longer --for")
+}
+
+func TestForcedOutageFailsAtOnce(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	n.SetVerdict("web-eu/a@web", policy.Down)
+	n.SetTime(time.Unix(0, n.State().Clock))
+	n.run("drain region/us-east --reason x --force --timeout 1ms", "", 1, "Error: do not power off", "use --no-wait. The drain is still active")
+}
+
+// A drain's wait outlasts errors of the node, but not the end of the drain.
+func TestUndrainDuringAWait(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	n.SetTime(time.Unix(0, n.State().Clock))
+	node, _ := url.Parse(n.addr)
+
+	var polls atomic.Int32
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, "/api/v1/controls/") {
+			switch polls.Add(1) {
+			case 2:
+				panic(http.ErrAbortHandler)
+			case 4:
+				runLine(t, n.addr, "undrain region/us-east", "")
+			}
+		}
+		httputil.NewSingleHostReverseProxy(node).ServeHTTP(w, r)
+	}))
+	defer proxy.Close()
+
+	out, code := runLine(t, proxy.URL, "drain region/us-east --reason x", "")
+	if code != 1 || !strings.Contains(out, "ended before its clients had left") {
+		t.Errorf("exit code %d, want 1 and the news that the drain has ended:\n%s", code, out)
+	}
+}
+
+func TestInterruptedDrainStays(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	n.measure(0, 50)
+	out := n.untilWaiting("drain region/us-east --reason x")
+	if want := "The drain is still active; to go on waiting, run meridian drain " + controlsOf(t, n.addr)[0].Id; !strings.Contains(out, want) {
+		t.Errorf("got\n%s\nwant %q", out, want)
+	}
+}
+
+func TestDrainOfAPrimaryThatStays(t *testing.T) {
+	t.Parallel()
+	cfg := &policy.Config{Pools: []policy.Pool{
+		{Name: "orders", Endpoints: []policy.Endpoint{{Name: "pg1", Region: "east"}, {Name: "pg2", Region: "west"}}},
+		{Name: "cache", Endpoints: []policy.Endpoint{{Name: "a", Region: "east"}, {Name: "b", Region: "west"}}},
+		{Name: "web", Region: "east", Endpoints: []policy.Endpoint{{Name: "a"}}},
+	}, Regions: []policy.Region{{Name: "east"}, {Name: "west"}}}
+
+	for _, c := range []struct {
+		phase        api.HandoverPhase
+		status       api.Status
+		asked        bool
+		stays, fails bool
+	}{
+		{policy.HandoverWaiting, api.StatusUp, false, true, true},
+		{policy.HandoverWaiting, api.StatusUp, true, true, false},
+		{policy.HandoverWaiting, api.StatusDown, false, false, false},
+		{policy.HandoverLowering, api.StatusUp, false, false, false},
+	} {
+		v := api.Control{
+			Target: "region/east", Phase: api.ControlPhaseInForce, Handovers: []api.Handover{{Pool: "orders", From: "pg1", Phase: c.phase}},
+			Covers: &api.Coverage{Endpoints: []api.CoveredEndpoint{{Endpoint: "endpoint/orders/pg1", Measured: c.status}}},
+		}
+
+		wait := drainWait{asked: c.asked, alternatives: targetsWithout(cfg, v, stayingPrimaries(v))}
+		got := wait.outcome("c1", v, nil)
+		if got.left || (got.err != nil) != c.fails || strings.HasSuffix(got.text, "drain these instead: pool/web, endpoint/cache/a") != c.stays {
+			t.Errorf("case %+v: got %+v", c, got)
+		}
+	}
+}
+
+func TestDefaultLimitCountsFromTheWindow(t *testing.T) {
+	began := time.Unix(1000, 0)
+	later := began.Add(time.Hour)
+	for name, v := range map[string]api.Control{
+		"window":     {Window: api.Window{ClosesAt: later}},
+		"schedule":   {StartsAt: later},
+		"step":       {Phase: api.ControlPhaseRamping, Ramp: &api.Ramp{NextAt: later}},
+		"switchover": {Handovers: []api.Handover{{Until: later}}},
+	} {
+		if got := dueTime(v, began); !got.Equal(later) {
+			t.Errorf("%s: got %v, want %v", name, got, later)
+		}
+	}
+}
+
+func TestProgressShowsOnlyRealChanges(t *testing.T) {
+	var log strings.Builder
+	progress, wait := progressLine{w: &log}, drainWait{}
+	for _, share := range []float64{1.2, 0.95, 0.89, 0.91, 0.88, 0.93, 0.31, 0.7} {
+		progress.show(wait.remainderText(share))
+	}
+
+	if got := regexp.MustCompile(`\w+ \d+%`).FindAllString(log.String(), -1); strings.Join(got, ", ") != "least 90%, than 90%, than 40%, than 80%" {
+		t.Errorf("got the lines\n%s", &log)
+	}
+	for length, want := range map[int]int{80: 0, 81: 1, 200: 2} {
+		if got := strings.Count(erase(strings.Repeat("x", length), 80), "\x1b[A"); got != want {
+			t.Errorf("erasing %d characters in 80 columns goes up %d rows, want %d", length, got, want)
+		}
 	}
 }
 

@@ -90,20 +90,13 @@ func handoverBrief(h api.Handover) string {
 	return "waiting for a primary: promote one"
 }
 
-// promotionTimeout is how long drain --wait waits for a new primary to be promoted.
-const promotionTimeout = 15 * time.Minute
-
-// handoverProgress describes a control's handovers, or returns "" if it has none. The error is set if one still awaits a
-// promotion after the command has waited for promotionTimeout.
-func handoverProgress(v api.Control, waited time.Duration) (text string, err error) {
+// handoversText describes a control's handovers, or returns "" if it has none.
+func handoversText(v api.Control) string {
 	var list []string
 	for _, h := range v.Handovers {
 		list = append(list, handoverText(h))
-		if h.Phase == policy.HandoverWaiting && waited >= promotionTimeout {
-			err = fmt.Errorf("no new primary was promoted in pool %s within %v: promote a replica, or cancel the drain (meridian undrain %s)", h.Pool, promotionTimeout, v.Id)
-		}
 	}
-	return strings.Join(list, "; "), err
+	return strings.Join(list, "; ")
 }
 
 // measuredStatusText formats an endpoint's measured status, with its role if it is a database server.

@@ -3,6 +3,8 @@ package cli
 import (
 	"fmt"
 	"io"
+	"strings"
+	"unicode/utf8"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 )
@@ -18,14 +20,27 @@ type progressLine struct {
 	last string // the text that is shown; "" if there is none
 }
 
-// show replaces the state.
+// show replaces the state, unless text is empty.
 func (p *progressLine) show(text string) {
-	if p.live {
-		fmt.Fprint(cmdutil.UnescapedWriter(p.w), "\r\x1b[K"+cmdutil.Escape(text))
-	} else if text != p.last {
+	switch {
+	case text == "" || text == p.last:
+		return
+	case p.live:
+		fmt.Fprint(cmdutil.UnescapedWriter(p.w), erase(cmdutil.Escape(p.last), cmdutil.TerminalWidth(p.w))+cmdutil.Escape(text))
+	default:
 		fmt.Fprintln(p.w, text)
 	}
 	p.last = text
+}
+
+// erase returns the control sequence that removes the text before the cursor, which may have wrapped. A width of 0 is
+// unknown.
+func erase(text string, width int) string {
+	const clearRow = "\r\x1b[K"
+	if width == 0 || text == "" {
+		return clearRow
+	}
+	return clearRow + strings.Repeat("\x1b[A"+clearRow, (utf8.RuneCountInString(text)-1)/width)
 }
 
 // end finishes the line on a terminal, so that other output can follow.

@@ -186,7 +186,7 @@ func TestUndrainNamesTheWayOn(t *testing.T) {
 		t.Fatalf("got\n%s\nwant advice about 192.0.2.11 alone", &out.text)
 	}
 
-	for _, line := range []string{advice[0][2] + " --yes", "drain region/us-east --reason deploy", "undrain region/us-east --wait --timeout 1m"} {
+	for _, line := range []string{advice[0][2] + " --yes", "drain region/us-east --reason deploy --no-wait", "undrain region/us-east --wait --timeout 1m"} {
 		if out, code := runLine(t, addr, line, ""); code != 0 {
 			t.Fatalf("%s: exit code %d, want 0:\n%s", line, code, out)
 		}

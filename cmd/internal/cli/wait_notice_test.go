@@ -19,7 +19,7 @@ func TestWaitsAreAnnounced(t *testing.T) {
 		notice       string // a regular expression
 		progress     string // follows the notice if standard output is JSON
 	}{
-		{"", "drain pool/web-eu --reason x --wait", `the TTL window of pool/web-eu to close.*\. There is no time limit\.\n`, "drained: cached answers"},
+		{"", "drain pool/web-eu --reason x", `the TTL window of pool/web-eu to close.*\. The time limit is 10m\w* beyond the window\.\n`, "drained: cached answers"},
 		{"", "drain pool/web-eu --reason x --until-below 2% --timeout 1ms", `the TTL window .* traffic to fall below 2%` + until, "waiting: DNS caches"},
 		{"drain pool/web-eu --reason x --no-wait", "undrain pool/web-eu --wait", `pool/web-eu to be up .*\. There is no time limit\.\n`, "is up and eligible"},
 		{"force down pool/web-eu --reason x", "lift pool/web-eu --wait --timeout 1ms", `pool/web-eu to be up .*` + until, ""},

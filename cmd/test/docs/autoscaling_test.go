@@ -50,26 +50,9 @@ func TestAutoscaling(t *testing.T) {
 	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
 	c.Must(cmd.Start())
 
-	cached := map[string]time.Time{} // by address: until when some client has it
-	request := func() {
-		asked := time.Now()
-		addresses, _ := c.QueryWWW(2, region.ClientSubnet)
-		for _, a := range addresses {
-			cached[a] = asked.Add(ttl * time.Second)
-		}
-
-		for a, until := range cached {
-			conn, err := net.Dial("tcp", net.JoinHostPort(a, port))
-			if err == nil {
-				conn.Close()
-			} else if time.Now().Before(until) {
-				t.Errorf("a request failed: %v", err)
-			}
-		}
-	}
-
+	clients := newCachingClients(c, region, ttl)
 	harness.Eventually(t, time.Minute, "the server gets clients", func() error {
-		if request(); cached[host].IsZero() {
+		if clients.request(); clients.cached[host].IsZero() {
 			return errors.New("no answer has had it")
 		}
 		return nil
@@ -80,7 +63,7 @@ func TestAutoscaling(t *testing.T) {
 	go func() { stopped <- errors.Join(cmd.Wait(), server.Close()) }()
 
 	harness.Eventually(t, 2*time.Minute, "nothing is left of the server", func() error {
-		request()
+		clients.request()
 		var controls struct{ Items []struct{ Target string } }
 		c.Must(c.CallAPI(0, http.MethodGet, "/controls", "", nil, &controls))
 		if len(stopped) == 0 || len(controls.Items) > 0 {

@@ -42,7 +42,7 @@ func TestRollingDeploymentLiftsItsDrain(t *testing.T) {
 		{"bash", "10m", syscall.SIGTERM},
 	} {
 		dir := t.TempDir()
-		harness.WriteFile(t, filepath.Join(dir, "rolling.sh"), strings.Replace(rollingScript(t), "--timeout 10m", "--timeout "+way.timeout, 1))
+		harness.WriteFile(t, filepath.Join(dir, "rolling.sh"), strings.Replace(rollingScript(t), " -o yaml", " -o yaml --timeout "+way.timeout, 1))
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()

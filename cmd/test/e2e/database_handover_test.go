@@ -158,8 +158,8 @@ func (h *handoverTest) awaitAllowed(args ...string) {
 func (h *handoverTest) drainAndSwitchManually(old *peertest.Member) {
 	h.t.Helper()
 	region := "region/" + regionOf(h.Cluster, old)
-	if out, err := h.RunCLI(0, "drain", region, "--reason", "test", "--no-wait"); err != nil {
-		h.t.Fatalf("meridian drain %s: %v\n%s", region, err, out)
+	if out, err := h.RunCLI(0, "drain", region, "--reason", "test"); err == nil || !strings.Contains(out, "until somebody promotes another server") {
+		h.t.Fatalf("meridian drain %s: %v, want it to fail because the primary stays:\n%s", region, err, out)
 	}
 
 	successor := h.patroni.Members[1]
@@ -196,9 +196,9 @@ func (h *handoverTest) drainWithSwitchover() {
 	region := "region/" + regionOf(h.Cluster, old)
 	h.awaitAllowed("drain", region, "--reason", "test", "--dry-run")
 
-	out, err := h.RunCLI(0, "drain", region, "--reason", "test", "--wait")
+	out, err := h.RunCLI(0, "drain", region, "--reason", "test")
 	if err != nil {
-		h.t.Fatalf("meridian drain %s --wait: %v\n%s", region, err, out)
+		h.t.Fatalf("meridian drain %s: %v\n%s", region, err, out)
 	}
 
 	h.t.Logf("%s", out)
@@ -216,7 +216,7 @@ func (h *handoverTest) evacuateByDrill() {
 	h.Must(h.CallAPI(0, http.MethodPut, "/drill-plans/"+plan, "application/json", fmt.Appendf(nil, `{"name":%q,"evacuate":["region/%s"],"hold":"2s"}`, plan, regionOf(h.Cluster, old)), nil))
 	h.awaitAllowed("drill", "preflight", plan)
 
-	out, err := h.RunCLI(0, "drill", "start", plan, "--reason", "test", "--wait")
+	out, err := h.RunCLI(0, "drill", "start", plan, "--reason", "test")
 	if err != nil {
 		h.t.Fatalf("meridian drill start %s --wait: %v\n%s", plan, err, out)
 	}

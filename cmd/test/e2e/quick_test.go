@@ -23,7 +23,7 @@ func TestFailoverAndDrain(t *testing.T) {
 	harness.Eventually(t, time.Minute, "clients return to the recovered region", func() error { return checkAnswered(c, failed, true) })
 
 	drained := c.Regions[1]
-	if out, err := c.RunCLI(0, "drain", "region/"+drained.Name, "--reason", "maintenance", "--wait"); err != nil {
+	if out, err := c.RunCLI(0, "drain", "region/"+drained.Name, "--reason", "maintenance"); err != nil {
 		t.Fatalf("drain: %v\n%s", err, out)
 	}
 	if err := checkAnswered(c, drained, false); err != nil {

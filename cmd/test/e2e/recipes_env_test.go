@@ -89,6 +89,11 @@ func (env *recipeEnv) rehearse(t *testing.T, page string) {
 			continue
 		}
 
+		// Package docs waits for the other recipes' drains. Here nothing moves their primaries first.
+		if strings.HasPrefix(line, "meridian drain ") && page != "patroni" && page != "two-clouds" {
+			line = strings.Replace(strings.Replace(line, " --wait", "", 1), " drain ", " drain --no-wait ", 1)
+		}
+
 		command := harness.DocCommand{Command: strings.Replace(line, "undrain ID", "undrain "+id, 1)}
 		printed, err := command.Check(t, env.DocSession()[:1], env.Dir)
 		if err != nil {

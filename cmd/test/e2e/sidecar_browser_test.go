@@ -109,7 +109,7 @@ func drainUnderBrowsers(l *sidecarLab, token, kind, program string) {
 	}
 
 	awaitPages(3)
-	l.cli("drain", m.host, "--reason", "test", "--wait")
+	l.cli("drain", m.host, "--reason", "test", "--no-wait") // the browsers never leave
 	m.awaitKeepAlive(false)
 	awaitPages(35) // which takes longer than a second reload of HAProxy, and than two of nginx's limits on the age
 

@@ -156,7 +156,7 @@ func testTrafficLeaves(t *testing.T, server string) {
 	}
 	awaitClients()
 
-	out, err := c.RunCLI(1, "drain", target, "--reason", "test", "--wait", "--until-below", "1%", "--timeout", (2*trafficTTL + 5*time.Second).String())
+	out, err := c.RunCLI(1, "drain", target, "--reason", "test", "--timeout", (2*trafficTTL + 5*time.Second).String())
 	t.Log(out)
 	if err == nil || !strings.Contains(out, "traffic is at") {
 		t.Fatalf("without the job close: %v", err)
@@ -176,7 +176,7 @@ func testTrafficLeaves(t *testing.T, server string) {
 	fmt.Fprint(idle, "GET / HTTP/1.1\r\nHost: www.example.com\r\n\r\n")
 	began := time.Now()
 	drain := func(timeout time.Duration) string {
-		return lab.shell(harness.AdminToken, strings.Replace(lab.recipe(`meridian drain .* --require-safe .*`), "30m", timeout.String(), 1))
+		return lab.shell(harness.AdminToken, strings.Replace(lab.recipe(`meridian drain .* && .*`), " && ", " --timeout "+timeout.String()+" && ", 1))
 	}
 	out = drain(patience)
 	t.Logf("with the job close, after %v:\n%s", time.Since(began), out)

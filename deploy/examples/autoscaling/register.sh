@@ -22,7 +22,7 @@ register() {
 
 leave() {
   kill "$timer" 2>/dev/null
-  drain=$(meridian drain "endpoint/$pool/$name" --reason "shutting down" --for 15m --wait --timeout $((ttl + 15))s --yes -o yaml)
+  drain=$(meridian drain "endpoint/$pool/$name" --reason "shutting down" --for 15m --timeout $((ttl + 15))s --yes -o yaml)
   drained=$?
   meridian delete "endpoint/$pool/$name" --yes
   deleted=$?

@@ -31,11 +31,18 @@ func LineWidth(w io.Writer) int {
 		return cmp.Or(v.Width, math.MaxInt)
 	case *os.File:
 		if IsTerminal(v) {
-			columns, _, _ := term.GetSize(int(v.Fd())) // 0 if it is not known
-			return max(columns, MaxLineWidth)
+			return max(TerminalWidth(v), MaxLineWidth)
 		}
 	}
 	return math.MaxInt
+}
+
+// TerminalWidth returns the number of columns of the terminal that w writes to, or 0 if that is not known.
+func TerminalWidth(w io.Writer) (columns int) {
+	if f, ok := UnescapedWriter(w).(*os.File); ok {
+		columns, _, _ = term.GetSize(int(f.Fd()))
+	}
+	return max(columns, 0)
 }
 
 // truncateLast holds the headings of columns that are truncated last, because a partial time or ID is useless.
