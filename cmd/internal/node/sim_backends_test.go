@@ -257,7 +257,7 @@ func (j *simJudge) drain(region int) {
 		}
 	}
 
-	if out, ok := j.operate(change.PutControl{Target: target, Action: policy.Drain, GiveWay: j.rand.IntN(4) == 0}); ok {
+	if out, ok := j.operate(change.PutControl{Target: target, Action: policy.Drain, GiveWay: j.rand.IntN(4) == 0, Force: true}); ok {
 		j.drains[out.Made] = out.Index
 	}
 }

@@ -204,7 +204,7 @@ func (j *simJudge) drainPastDeadEdges() {
 	}
 	j.run(5 * simTick)
 
-	out, ok := j.operate(change.PutControl{Target: "region/r0", Action: policy.Drain})
+	out, ok := j.operate(change.PutControl{Target: "region/r0", Action: policy.Drain, Force: true})
 	if !ok {
 		return
 	}

@@ -253,7 +253,7 @@ func (w *simWatch) fillDisk(spared bool) {
 	}
 
 	target := w.servedTo(v)
-	out, drained := w.operate(change.PutControl{Target: fmt.Sprint("region/r", target), Action: policy.Drain})
+	out, drained := w.operate(change.PutControl{Target: fmt.Sprint("region/r", target), Action: policy.Drain, Force: true})
 	w.run(w.bound())
 	if drained && w.answersQueries(v) == spared {
 		w.fault("withheld answers", "%s has missed a drain; it answers: %v, and can be spared: %v", v.name, !spared, spared)

@@ -58,6 +58,9 @@ func testSites(t *testing.T, placement ...string) {
 			s.awaitPage(`link between regions east and west is cut: west \(ns2\) cannot reach the servers of pools app-east, orders in east`)
 			s.awaitAnswer("west", appName, eastApp)
 			s.awaitOutput("east", "status", "link between regions east and west is cut")
+			for _, site := range []string{"east", "west"} {
+				s.awaitOutput(site, "drain pool/app-east --reason test --dry-run", "is cut, so a drain in east .*--force")
+			}
 		} else {
 			s.awaitAnswer("west", appName, westApp)
 			s.awaitOutput("west", "get primaries", "no primary")

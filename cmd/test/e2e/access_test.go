@@ -195,7 +195,7 @@ func TestE2EAccess(t *testing.T) {
 	c.Start(1)
 	c.Start(2)
 	harness.Eventually(t, 60*time.Second, "there is a leader, and an operator lifts it", func() error {
-		if text, err := c.RunCLI(0, "undrain", "region/us-east"); err != nil {
+		if text, err := c.RunCLI(0, "undrain", "region/us-east", "--yes"); err != nil {
 			return fmt.Errorf("%s", text)
 		}
 		return nil

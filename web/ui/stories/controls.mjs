@@ -168,5 +168,25 @@ export default {
       await s.sees(page.getByRole('table', { name: 'Safety rules' }).getByText('keep-names'))
       await s.gone(page.getByRole('table', { name: 'Safety rules' }).getByText('keep-three'))
     })
+    await s.step('a drain onto a dead standby is refused, until it is forced', async () => {
+      await s.put('PUT', '/monitors/closed', { name: 'closed', tcp: { port: 9 }, interval: '1s' })
+      await s.put('PUT', '/pools/dead', {
+        name: 'dead',
+        monitor: 'closed',
+        endpoints: [{ name: 'a', address: '127.0.9.9' }],
+      })
+      await s.put('PUT', '/services/lone.example.com', {
+        name: 'lone.example.com',
+        steer: { failover: [{ pool: 'web-us-east' }, { pool: 'dead' }] },
+      })
+      await s.go(page, '/controls', 'Drains')
+      const box = await begin('region/us-east')
+      await box.getByLabel('Reason').fill('INC-7')
+      await s.sees(box.getByRole('alert').getByText(/from working servers to none that work/))
+      await s.until('it cannot be confirmed', async () => assert.equal(await submit(box).isEnabled(), false))
+      await box.getByLabel('Force it, although clients may fail').check()
+      assert.equal((await finish(box)).target, 'region/us-east')
+      await lift()
+    })
   },
 }

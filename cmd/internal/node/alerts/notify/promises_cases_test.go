@@ -149,7 +149,7 @@ func TestPanicNamesOnlyTheDrainsThatCauseIt(t *testing.T) {
 	w = w.stop("endpoint/guarded/a").stop("endpoint/guarded/b")
 	w.require(w.pages() == nil, "half of a pool is no panic")
 
-	w = w.must(drainOf("pool/eu")).must(drainOf("endpoint/guarded/c"))
+	w = w.must(drainOf("pool/eu")).must(change.PutControl{Target: "endpoint/guarded/c", Action: policy.Drain, Force: true})
 	var controls api.ControlList
 	w.call("GET", "/controls", nil, &controls)
 	for _, c := range controls.Items {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/answers/steer"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -66,7 +67,7 @@ func (tm *team) anyTarget() string {
 
 // drain starts a drain now, later or gradually.
 func (tm *team) drain() {
-	b := change.PutControl{Target: tm.anyTarget(), Action: policy.Drain}
+	b := change.PutControl{Target: tm.anyTarget(), Action: policy.Drain, Force: tm.state.Feature >= feature.ForcedDrains}
 	switch tm.IntN(3) {
 	case 0:
 		b.StartsIn = units.Duration(3 * time.Minute)

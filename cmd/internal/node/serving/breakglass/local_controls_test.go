@@ -100,8 +100,8 @@ func TestBreakGlassDrain(t *testing.T) {
 	}
 
 	first, err := g.drain("endpoint/web/a", 0)
-	if err != nil || !first.Local() || first.ExpiresAt != g.at.Add(time.Hour).UnixNano() || len(g.published) != 1 {
-		t.Fatalf("Drain returned %+v and error %v, with %d published; want one local drain that lasts an hour",
+	if err != nil || !first.Local() || first.ExpiresAt != g.at.Add(24*time.Hour).UnixNano() || len(g.published) != 1 {
+		t.Fatalf("Drain returned %+v and error %v, with %d published; want one local drain that lasts 24 hours",
 			first, err, len(g.published))
 	}
 
@@ -118,16 +118,16 @@ func TestBreakGlassDrain(t *testing.T) {
 		t.Errorf("got the warnings %q, want two, the first about endpoint/web/a", w)
 	}
 
-	// The drains survive a restart, and the first expires after an hour.
+	// The drains survive a restart, and the second expires after its two hours.
 	g = newTestController(t, dir)
-	if got := g.Controls(); len(got) != 2 || !reflect.DeepEqual(got[0], first) {
-		t.Fatalf("after a restart the drains are %+v, want two, beginning with %+v", got, first)
+	if got := g.Controls(); !reflect.DeepEqual(got, []policy.Control{first, second}) {
+		t.Fatalf("after a restart the drains are %+v, want %+v and %+v", got, first, second)
 	}
 
-	g.at = g.at.Add(time.Hour)
+	g.at = g.at.Add(2 * time.Hour)
 	g.RemoveExpired(t.Context())
-	if got := g.Controls(); len(got) != 1 || !reflect.DeepEqual(got[0], second) || len(g.published) != 1 {
-		t.Errorf("after an hour the drains are %+v, with %d published; want only %+v", got, len(g.published), second)
+	if got := g.Controls(); len(got) != 1 || !reflect.DeepEqual(got[0], first) || len(g.published) != 1 {
+		t.Errorf("after two hours the drains are %+v, with %d published; want only %+v", got, len(g.published), first)
 	}
 
 	nodetest.Eventually(t, "the expired drain was removed from the file", func() bool {
@@ -135,7 +135,7 @@ func TestBreakGlassDrain(t *testing.T) {
 	})
 
 	g.leaderLabel = "ns2" // drains can be lifted even with a leader
-	if err := g.Lift(t.Context(), second.ID); err != nil || len(g.published) != 0 || g.Lift(t.Context(), second.ID) == nil {
+	if err := g.Lift(t.Context(), first.ID); err != nil || len(g.published) != 0 || g.Lift(t.Context(), first.ID) == nil {
 		t.Errorf("Lift returned %v and left %+v published; want no error, no drains, and a second Lift to fail",
 			err, g.published)
 	}
@@ -153,7 +153,7 @@ func TestBreakGlassWhileTheDiskHangs(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	g.at = g.at.Add(time.Hour)
+	g.at = g.at.Add(24 * time.Hour)
 	var over atomic.Bool
 	go func() {
 		g.RemoveExpired(t.Context())
