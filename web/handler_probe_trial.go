@@ -10,12 +10,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/dnszone"
+	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -23,6 +25,12 @@ import (
 
 // maxTrialChecks is how many checks one trial covers.
 const maxTrialChecks = 20
+
+// A quick trial limits the timeouts of its probes. It waits longer for those that could refuse the change.
+const (
+	quickTimeout    = units.Duration(2 * time.Second)
+	decisiveTimeout = units.Duration(10 * time.Second)
+)
 
 // trialProber is implemented by a [Node] that can probe checks which are not stored.
 type trialProber interface {
@@ -33,20 +41,27 @@ type trialProber interface {
 // A trial holds the checks that a change would add or alter.
 type trial struct {
 	state, next *policy.State
+	quick       bool
 	total       int
-	checks      []trialCheck // all of them, or a sample
+	checks      []*trialCheck // all of them, or a sample
+
+	stakes  []stake
+	triable map[string]*trialCheck // by ID: the checks whose verdicts say nothing of next, sampled or not
+	further map[string][]string    // by the ID of an endpoint's check: the checks of other addresses that can keep it up
 }
 
 type trialCheck struct {
 	policy.Check
 	policy.TrialResult
-	serves bool // a service uses the endpoint, and no control takes it out
-	down   bool // its server or address is down by the present checks
+	serves   bool // a service uses the endpoint, and no control takes it out
+	down     bool // its server or address is down by the present checks
+	stored   bool // an earlier change has added or altered it, and it has no verdict since
+	decisive bool // a quick trial needs its result to refuse the change
 }
 
 // ProbeChanges tries the new and changed checks of a batch without applying it.
 func (s *server) ProbeChanges(c *gin.Context, params api.ProbeChangesParams) {
-	t, err := s.authorizeTrial(c, params.IfMatch)
+	t, err := s.authorizeTrial(c, params)
 	if err == nil {
 		err = t.run(c.Request.Context(), s.cfg.Node)
 	}
@@ -59,10 +74,14 @@ func (s *server) ProbeChanges(c *gin.Context, params api.ProbeChangesParams) {
 
 // authorizeTrial returns the trial of the request's change if the caller could make that change now, and audits it. It
 // releases the request's share of memory, so that slow probes hold up no preview.
-func (s *server) authorizeTrial(c *gin.Context, ifMatch string) (*trial, error) {
+func (s *server) authorizeTrial(c *gin.Context, params api.ProbeChangesParams) (*trial, error) {
 	defer budgetOf(c).release()
 
-	in, ch, err := s.readChanges(c, ifMatch, "")
+	if !slices.Contains([]string{"", "full", "quick"}, params.XTrial) {
+		return nil, apierr.Errorf(badRequest, "X-Trial must be full or quick, not %q", params.XTrial)
+	}
+
+	in, ch, err := s.readChanges(c, params.IfMatch, "")
 	if err != nil {
 		return nil, err
 	}
@@ -76,12 +95,16 @@ func (s *server) authorizeTrial(c *gin.Context, ifMatch string) (*trial, error) 
 		if err != nil {
 			return nil, document.Locate(in.data, "", in.relocateProblems(err, state))
 		}
-		return newTrial(state, next), nil
+		return newTrial(state, next, params.XTrial == "quick", len(ch.Scopes) > 0), nil
 	}
 
 	t, err := plan(s.cfg.Node.State())
 	if err != nil || len(t.pending()) == 0 {
 		return t, err
+	}
+
+	if _, ok := s.cfg.Node.(trialProber); !ok {
+		return nil, apierr.Errorf(apierr.Conflict, "this node cannot try checks")
 	}
 
 	audited := t.auditText()
@@ -106,7 +129,11 @@ func (s *server) authorizeTrial(c *gin.Context, ifMatch string) (*trial, error) 
 
 // newTrial selects the checks of next that state lacks. A sample prefers those that can be tried and would get clients,
 // and covers as many monitors and pools as it can.
-func newTrial(state, next *policy.State) *trial {
+//
+// A quick trial begins with the checks that could refuse the change. Those can be stored ones that await a verdict, or two
+// changes in a row could each count on the servers that the other breaks. A caller with scopes may not probe all of those.
+func newTrial(state, next *policy.State, quick, scoped bool) *trial {
+	t := &trial{state: state, next: next, quick: quick, triable: map[string]*trialCheck{}, further: map[string][]string{}}
 	known := map[uint64]bool{}
 	for _, c := range trialCandidates(state) {
 		known[c.Key] = true
@@ -122,18 +149,35 @@ func newTrial(state, next *policy.State) *trial {
 		}
 	}
 
-	var list []trialCheck
+	var list []*trialCheck
+	changed, needsIPv4 := map[string]bool{}, false
 	order, ofPool, ofMonitor := map[uint64][]int{}, map[string]int{}, map[string]int{}
 	for _, check := range trialCandidates(next) {
-		if known[check.Key] {
+		if id, address := policy.SplitCheckID(check.ID); !address.IsValid() {
+			needsIPv4 = check.NeedsIPv4
+		} else if address.Is4() || !needsIPv4 {
+			t.further[id] = append(t.further[id], check.ID)
+		}
+
+		stored := known[check.Key]
+		if stored && (!quick || scoped || !awaitsVerdict(next, &check)) {
 			continue
 		}
 
-		c := trialCheck{Check: check, serves: check.Service != "" && !takenOut[check.Endpoint], down: isDown(state, next, &check),
-			Detail: whyNotTried(state, &check)}
-		class := 0
+		c := &trialCheck{Check: check, serves: check.Service != "" && !takenOut[check.Endpoint], down: isDown(state, next, &check),
+			stored: stored, Detail: whyNotTried(state, next, &check)}
+		t.triable[c.ID] = c
 		if c.Detail != "" {
-			c.Result, class = policy.TrialSkipped, 2
+			c.Result = policy.TrialSkipped
+		}
+		if stored {
+			continue
+		}
+
+		changed[c.Pool()] = true
+		class := 0
+		if c.Result == policy.TrialSkipped {
+			class = 2
 		} else if !c.serves || c.down || policy.IsAddressCheck(c.ID) {
 			class = 1
 		}
@@ -146,12 +190,28 @@ func newTrial(state, next *policy.State) *trial {
 		list = append(list, c)
 	}
 
-	slices.SortFunc(list, func(a, b trialCheck) int {
+	slices.SortFunc(list, func(a, b *trialCheck) int {
 		return cmp.Or(slices.Compare(order[a.Key], order[b.Key]), cmp.Compare(a.Key, b.Key)) // keys are hashes
 	})
-	sample := list[:min(len(list), maxTrialChecks)]
-	slices.SortFunc(sample, func(a, b trialCheck) int { return strings.Compare(a.ID, b.ID) })
-	return &trial{state: state, next: next, total: len(list), checks: sample}
+
+	t.stakes = findStakes(state, next, changed)
+	if quick {
+		decisive := t.decisiveChecks()
+		for _, c := range decisive {
+			c.decisive = true
+		}
+		list = append(decisive, slices.DeleteFunc(list, func(c *trialCheck) bool { return c.decisive })...)
+	}
+
+	t.total, t.checks = len(list), list[:min(len(list), maxTrialChecks)]
+	slices.SortFunc(t.checks, func(a, b *trialCheck) int { return strings.Compare(a.ID, b.ID) })
+	return t
+}
+
+// awaitsVerdict reports whether a stored check is not down, and has no verdict on its present settings.
+func awaitsVerdict(s *policy.State, c *policy.Check) bool {
+	v, _ := s.Verdicts.Get(c.ID)
+	return v.Status == policy.Unknown || (v.Status == policy.Up && v.Revision != c.Revision)
 }
 
 // isDown reports whether state has the endpoint of one of next's checks at the same addresses, and finds it or the
@@ -195,12 +255,18 @@ func trialCandidates(s *policy.State) (list []policy.Check) {
 }
 
 // whyNotTried returns why a trial skips a check, or "".
-func whyNotTried(state *policy.State, c *policy.Check) string {
+func whyNotTried(state, next *policy.State, c *policy.Check) string {
 	switch {
 	case c.Monitor.Exec != nil:
 		return "a trial does not run exec monitors"
 	case c.Monitor.Signal != nil:
 		return "a signal monitor sends no probes"
+	}
+
+	if name, err := dnszone.ParseName(c.Host); err == nil {
+		if id := (&policy.Service{Name: name}).ID(); next.Services.Has(id) && !state.Services.Has(id) {
+			return "the same change creates its host name"
+		}
 	}
 
 	// Bindings were checked against where such a name points after the change, but a probe goes where it points now.
@@ -240,7 +306,9 @@ func secretsOf(c *policy.Check) (names []string) {
 func (t *trial) pending() (list []policy.Check) {
 	for _, c := range t.checks {
 		if c.Result == "" {
-			list = append(list, c.Check)
+			check := c.Check
+			check.Monitor.Timeout = t.timeoutOf(c)
+			list = append(list, check)
 		}
 	}
 	return list
@@ -268,30 +336,41 @@ func (t *trial) run(ctx context.Context, node Node) error {
 		return nil
 	}
 
-	prober, ok := node.(trialProber)
-	if !ok {
-		return apierr.Errorf(apierr.Conflict, "this node cannot try checks")
-	}
+	results := node.(trialProber).TryChecks(ctx, t.next, pending)
+	for _, c := range t.checks {
+		if c.Result != "" {
+			continue
+		}
 
-	results := prober.TryChecks(ctx, t.next, pending)
-	for i := range t.checks {
-		if t.checks[i].Result == "" {
-			t.checks[i].TrialResult, results = results[0], results[1:]
+		c.TrialResult, results = results[0], results[1:]
+		if limit := t.timeoutOf(c); c.Result == policy.TrialFailed && c.TimedOut && limit < c.Monitor.Timeout {
+			c.Result, c.Detail = policy.TrialUnknown, fmt.Sprintf("no reply within %s, and the trial waits no longer", limit.Brief())
 		}
 	}
 	return nil
 }
 
+// timeoutOf returns the timeout of a check's probes in the trial.
+func (t *trial) timeoutOf(c *trialCheck) units.Duration {
+	switch {
+	case !t.quick:
+		return c.Monitor.Timeout
+	case c.decisive:
+		return min(c.Monitor.Timeout, decisiveTimeout)
+	}
+	return min(c.Monitor.Timeout, quickTimeout)
+}
+
 // passes reports whether a check passed the trial or, if it was not tried, is up.
 func (t *trial) passes(id string) bool {
-	if i := slices.IndexFunc(t.checks, func(c trialCheck) bool { return c.ID == id }); i >= 0 {
+	if i := slices.IndexFunc(t.checks, func(c *trialCheck) bool { return c.ID == id }); i >= 0 {
 		return t.checks[i].Result == policy.TrialPassed
 	}
 	verdict, _ := t.next.Verdicts.Get(id)
 	return verdict.Status == policy.Up
 }
 
-// blocks reports whether the result of c is a reason not to make the change.
+// blocks reports whether c has not passed although its server should work. Callers that insist on each server stop at that.
 func (t *trial) blocks(c *trialCheck) bool {
 	if !c.serves || c.Result == policy.TrialPassed || c.Result == policy.TrialSkipped {
 		return false
@@ -302,7 +381,7 @@ func (t *trial) blocks(c *trialCheck) bool {
 	}
 
 	// Another server must pass, or the check itself may be wrong.
-	passesElsewhere := func(o trialCheck) bool { return o.Monitor.Name == c.Monitor.Name && o.Result == policy.TrialPassed }
+	passesElsewhere := func(o *trialCheck) bool { return o.Monitor.Name == c.Monitor.Name && o.Result == policy.TrialPassed }
 	if c.down && slices.ContainsFunc(t.checks, passesElsewhere) {
 		return false
 	}
@@ -333,10 +412,15 @@ func (t *trial) passesEnough(pool *policy.Pool, e *policy.Endpoint) bool {
 
 // render returns the trial's API form.
 func (t *trial) render() api.Trial {
-	out := api.Trial{Ok: true, Total: t.total, Checks: []api.TrialCheck{}}
+	refusal, evidence := t.refusal()
+	out := api.Trial{Ok: refusal == "", Refusal: refusal, Total: t.total, Checks: []api.TrialCheck{}}
+	if t.quick && refusal == "" {
+		out.Warnings = t.warnings()
+	}
+
 	counts := map[string]int{}
 	for _, c := range t.checks {
-		blocking := t.blocks(&c)
+		blocking := t.blocks(c) || slices.Contains(evidence, c)
 		out.Ok = out.Ok && !blocking
 		out.Checks = append(out.Checks, api.TrialCheck{
 			Check: c.ID, Destination: destinationsOf(&c.Check)[0], Result: c.Result, Detail: c.Detail, Blocking: blocking, AlreadyDown: c.down,

@@ -444,7 +444,17 @@ paths:
         review, is refused here too, and nothing is probed. Needs feature level 14.
         The trial obeys the bindings of secrets and the rate limits of manual probes.
         Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
-      parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/X-Reason'}, {$ref: '#/components/parameters/X-Override'}]
+        No write tries checks by itself. To do as `meridian apply` does, ask for a `quick` trial, and write unless it has a `refusal`.
+      parameters:
+        - {$ref: '#/components/parameters/If-Match'}
+        - {$ref: '#/components/parameters/X-Reason'}
+        - {$ref: '#/components/parameters/X-Override'}
+        - name: X-Trial
+          in: header
+          description: >-
+            `full`, the default, or `quick`. A quick trial prefers the checks that could lead to a `refusal`, and limits their timeouts to 10 s.
+            It limits those of the others to 2 s.
+          schema: {type: string}
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Changes'}}}
@@ -9483,7 +9493,9 @@ components:
       description: What the nodes found when they tried the new and changed checks of a change.
       required: [ok, summary, total, checks]
       properties:
-        ok: {type: boolean, description: No check is `blocking`.}
+        ok: {type: boolean, description: 'There is no `refusal`, and no check is `blocking`.'}
+        refusal: {type: string, description: 'Why the change should not be made: a working service would have only failing servers, or a service would get a server that nobody may probe. Absent unless the trial proves that.'}
+        warnings: {type: array, items: {type: string}, description: 'What failed or has no result, in a quick trial without a `refusal`.'}
         summary: {type: string, description: 'One sentence with the counts, which says whether the checks are a sample.'}
         total: {type: integer, description: The number of new and changed checks.}
         checks: {type: array, description: Up to 20 of them., items: {$ref: '#/components/schemas/TrialCheck'}}
@@ -9495,7 +9507,7 @@ components:
       properties:
         check: {type: string, description: 'POOL/ENDPOINT@MONITOR.'}
         destination: {type: string, description: 'The host, and the port if the monitor has one.'}
-        result: {type: string, description: '`passed` if fewer nodes saw it fail than the monitor''s quorum needs, otherwise `failed`. `unknown` if no node could send the probe, for example because of `probing.allow`. `skipped` for an exec or signal check, one that only agents probe, or one that would send a secret to a host name in your own zones.'}
+        result: {type: string, description: '`passed` if fewer nodes saw it fail than the monitor''s quorum needs, otherwise `failed`. `unknown` if no node could send the probe, for example because of `probing.allow`, or if a quick trial did not wait for it. `skipped` for an exec or signal check, one that only agents probe, one whose host name the change creates, or one that would send a secret to a host name in your own zones.'}
         detail: {type: string, description: Why it did not pass on every node.}
         blocking: {type: boolean, description: 'It failed or is unknown, and a service uses its undrained endpoint. It is false for an exclusive standby or a database with another role while another endpoint of the pool passes, and for a monitor without which the endpoint can be up.'}
         noSpareVote: {type: boolean, description: 'It passed, but not on every node, and could not be found up if one of the others were lost.'}

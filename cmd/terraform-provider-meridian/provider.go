@@ -33,6 +33,7 @@ type session struct {
 	*api.Client
 	owner   string // empty while the provider block has unknown values
 	claim   bool   // take over imported objects that need no other change
+	noProbe bool   // do not try health checks
 	timeout time.Duration
 	run     string // random, and different in each plan and apply
 
@@ -46,9 +47,13 @@ type session struct {
 	drains    drainCheck
 	names     nameLedger
 	receivers plannedReceivers
+
+	creationTrials, updateTrials trialBudget
 }
 
-func newSession() *session { return &session{run: rand.Text()} }
+func newSession() *session {
+	return &session{run: rand.Text(), creationTrials: newTrialBudget(creationTrials), updateTrials: newTrialBudget(updateTrials)}
+}
 
 // objectKey identifies an object among those of all types.
 type objectKey struct{ resource, id string }
@@ -70,6 +75,7 @@ func (meridianProvider) Schema(_ context.Context, _ provider.SchemaRequest, res 
 		"ca_file":        text("A file with the PEM certificates that HTTPS addresses are verified against. The default is MERIDIAN_CA, or the system's."),
 		"owner":          text("The owner that marks this stack's objects, such as terraform:eu. The default is terraform."),
 		"claim_imported": schema.BoolAttribute{Optional: true, Description: "Gives imported objects the owner at once. By default they get it with their first change."},
+		"no_probe":       schema.BoolAttribute{Optional: true, Description: "Does not try new and changed health checks. By default, a change fails if a working service would have only failing servers, or if nobody may probe a server."},
 		"reason":         text("The reason that the audit log records for every write."),
 		"timeout":        text("How long to retry a request while no node can serve it. The default is 2m."),
 	}}
@@ -139,6 +145,7 @@ func (meridianProvider) Configure(_ context.Context, req provider.ConfigureReque
 	t.client, t.timeout = newHTTPClient(secure), time.Duration(timeout)
 	s.owner = owner
 	s.claim = in.flag("claim_imported")
+	s.noProbe = in.flag("no_probe")
 	s.timeout = t.timeout
 	s.Client = &api.Client{Server: "http://node" + apiPath + "/", Client: t} // the transport substitutes a node
 }

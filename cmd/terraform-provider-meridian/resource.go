@@ -245,7 +245,7 @@ func (r *managedResource) apply(ctx context.Context, verb string, w *write, priv
 	if err == nil {
 		w.newID = r.renamedID(w)
 		r.awaitVerdicts(ctx, w, diags)
-		err = finishDespiteInterrupt(ctx, func(ctx context.Context) error { return r.send(ctx, w) })
+		err = r.sendTried(ctx, w, diags)
 	}
 
 	r.showWarnings(diags, w.id, w.warnings)

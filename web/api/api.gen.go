@@ -10643,14 +10643,20 @@ type Trial struct {
 	// Checks Up to 20 of them.
 	Checks []TrialCheck `json:"checks"`
 
-	// Ok No check is `blocking`.
+	// Ok There is no `refusal`, and no check is `blocking`.
 	Ok bool `json:"ok"`
+
+	// Refusal Why the change should not be made: a working service would have only failing servers, or a service would get a server that nobody may probe. Absent unless the trial proves that.
+	Refusal string `json:"refusal,omitempty,omitzero"`
 
 	// Summary One sentence with the counts, which says whether the checks are a sample.
 	Summary string `json:"summary"`
 
 	// Total The number of new and changed checks.
 	Total int `json:"total"`
+
+	// Warnings What failed or has no result, in a quick trial without a `refusal`.
+	Warnings []string `json:"warnings,omitempty,omitzero"`
 }
 
 // TrialCheck The result of trying one check.
@@ -10675,7 +10681,7 @@ type TrialCheck struct {
 	// NoSpareVote It passed, but not on every node, and could not be found up if one of the others were lost.
 	NoSpareVote bool `json:"noSpareVote,omitempty,omitzero"`
 
-	// Result `passed` if fewer nodes saw it fail than the monitor's quorum needs, otherwise `failed`. `unknown` if no node could send the probe, for example because of `probing.allow`. `skipped` for an exec or signal check, one that only agents probe, or one that would send a secret to a host name in your own zones.
+	// Result `passed` if fewer nodes saw it fail than the monitor's quorum needs, otherwise `failed`. `unknown` if no node could send the probe, for example because of `probing.allow`, or if a quick trial did not wait for it. `skipped` for an exec or signal check, one that only agents probe, one whose host name the change creates, or one that would send a secret to a host name in your own zones.
 	Result string `json:"result"`
 }
 
@@ -11841,6 +11847,9 @@ type ProbeChangesParams struct {
 
 	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
 	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
+
+	// XTrial `full`, the default, or `quick`. A quick trial prefers the checks that could lead to a `refusal`, and limits their timeouts to 10 s. It limits those of the others to 2 s.
+	XTrial string `json:"X-Trial,omitempty,omitzero"`
 }
 
 // ConfirmStoppedParams defines parameters for ConfirmStopped.
@@ -14303,6 +14312,7 @@ type ClientInterface interface {
 	// review, is refused here too, and nothing is probed. Needs feature level 14.
 	// The trial obeys the bindings of secrets and the rate limits of manual probes.
 	// Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
+	// No write tries checks by itself. To do as `meridian apply` does, ask for a `quick` trial, and write unless it has a `refusal`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -14316,6 +14326,7 @@ type ClientInterface interface {
 	// review, is refused here too, and nothing is probed. Needs feature level 14.
 	// The trial obeys the bindings of secrets and the rate limits of manual probes.
 	// Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
+	// No write tries checks by itself. To do as `meridian apply` does, ask for a `quick` trial, and write unless it has a `refusal`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -17479,6 +17490,7 @@ func (c *Client) PlanChanges(ctx context.Context, params *PlanChangesParams, bod
 // review, is refused here too, and nothing is probed. Needs feature level 14.
 // The trial obeys the bindings of secrets and the rate limits of manual probes.
 // Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
+// No write tries checks by itself. To do as `meridian apply` does, ask for a `quick` trial, and write unless it has a `refusal`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -17502,6 +17514,7 @@ func (c *Client) ProbeChangesWithBody(ctx context.Context, params *ProbeChangesP
 // review, is refused here too, and nothing is probed. Needs feature level 14.
 // The trial obeys the bindings of secrets and the rate limits of manual probes.
 // Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
+// No write tries checks by itself. To do as `meridian apply` does, ask for a `quick` trial, and write unless it has a `refusal`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -24163,6 +24176,15 @@ func NewProbeChangesRequestWithBody(server string, params *ProbeChangesParams, c
 		}
 
 		setOptionalHeader(req, "X-Override", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Trial", params.XTrial, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("X-Trial", headerParam3)
 
 	}
 

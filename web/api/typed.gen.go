@@ -1540,6 +1540,7 @@ type ClientWithResponsesInterface interface {
 	// review, is refused here too, and nothing is probed. Needs feature level 14.
 	// The trial obeys the bindings of secrets and the rate limits of manual probes.
 	// Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
+	// No write tries checks by itself. To do as `meridian apply` does, ask for a `quick` trial, and write unless it has a `refusal`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -1553,6 +1554,7 @@ type ClientWithResponsesInterface interface {
 	// review, is refused here too, and nothing is probed. Needs feature level 14.
 	// The trial obeys the bindings of secrets and the rate limits of manual probes.
 	// Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
+	// No write tries checks by itself. To do as `meridian apply` does, ask for a `quick` trial, and write unless it has a `refusal`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -17945,6 +17947,7 @@ func (c *ClientWithResponses) PlanChangesWithResponse(ctx context.Context, param
 // review, is refused here too, and nothing is probed. Needs feature level 14.
 // The trial obeys the bindings of secrets and the rate limits of manual probes.
 // Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
+// No write tries checks by itself. To do as `meridian apply` does, ask for a `quick` trial, and write unless it has a `refusal`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17964,6 +17967,7 @@ func (c *ClientWithResponses) ProbeChangesWithBodyWithResponse(ctx context.Conte
 // review, is refused here too, and nothing is probed. Needs feature level 14.
 // The trial obeys the bindings of secrets and the rate limits of manual probes.
 // Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
+// No write tries checks by itself. To do as `meridian apply` does, ask for a `quick` trial, and write unless it has a `refusal`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

@@ -1480,6 +1480,25 @@ func (siw *ServerInterfaceWrapper) ProbeChanges(c *gin.Context) {
 
 	}
 
+	// ------------- Optional header parameter "X-Trial" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("X-Trial")]; found {
+		var XTrial string
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for X-Trial, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "X-Trial", valueList[0], &XTrial, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter X-Trial: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.XTrial = XTrial
+
+	}
+
 	for _, middleware := range siw.HandlerMiddlewares {
 		middleware(c)
 		if c.IsAborted() {

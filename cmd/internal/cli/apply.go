@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"time"
@@ -35,7 +36,7 @@ func (o *applyOptions) addFlags(c *cobra.Command) {
 	c.Flags().StringVarP(&o.file, "file", "f", "", "configuration document in YAML or JSON (- for standard input)")
 	c.Flags().BoolVar(&o.prune, "prune", false, "delete objects that are not in the document")
 	c.Flags().BoolVar(&o.force, "force", false, cmdutil.ForceUsage)
-	c.Flags().BoolVar(&o.probe, "probe", false, "try new and changed health checks first, and fail if one that would get clients does")
+	c.Flags().BoolVar(&o.probe, "probe", false, "try new and changed health checks, and fail if any server that would get clients does not pass")
 	c.Flags().BoolVar(&o.noProbe, "no-probe", false, "do not try new and changed health checks first")
 	c.MarkFlagsMutuallyExclusive("probe", "no-probe")
 	o.records.add(c)
@@ -85,8 +86,10 @@ A service cannot share its name with a CNAME, or with records of a type that it 
 --replace-records deletes those in the same revision, so the name never stops resolving.
 For a service with IPv4 servers, it deletes AAAA records too.
 
-With --probe, the nodes first try the new and changed health checks, or a sample of 20.
-Nothing changes if one fails whose server would get clients.
+The nodes first try the new and changed health checks, or a sample of 20. Nothing changes
+if a working service would have only failing servers, or if nobody may probe a server.
+Other failures only warn, unless you pass --probe. --no-probe skips the trial, and so does
+--dry-run without --probe.
 
 If someone else changes the configuration while apply runs, it fails instead of
 overwriting their work. Afterwards, it prints the meridian undo command that reverts the
@@ -144,8 +147,11 @@ func (o *applyOptions) preview(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn 
 		return plan, err
 	}
 
-	trial, err := o.tryChecks(cmd.Context(), conn, text)
-	return plan, errors.Join(printPreview(cmd, g, plan, r, trial), err)
+	var trial *api.Trial
+	if o.probe {
+		trial, err = o.tryChecks(cmd.Context(), conn, text, plan)
+	}
+	return plan, errors.Join(printPreview(cmd, g, plan, r, trial), err, o.trialError(trial))
 }
 
 // applyDocument plans a document, asks for confirmation if it deletes objects, and applies it at the planned revision.
@@ -159,12 +165,12 @@ func (o *applyOptions) applyDocument(
 		return err
 	}
 
-	trial, err := o.tryChecks(ctx, conn, text)
+	trial, err := o.tryChecks(ctx, conn, text, plan)
 	if err != nil {
 		return err
 	}
-	if trial != nil && !trial.Ok {
-		return printPreview(cmd, g, plan, planned, trial)
+	if err := o.trialError(trial); err != nil {
+		return errors.Join(printPreview(cmd, g, plan, planned, trial), err)
 	}
 
 	if impact := cmdutil.DeletionSummary(plan); o.prune && impact != "" {
@@ -176,6 +182,14 @@ func (o *applyOptions) applyDocument(
 	before, err := cmdutil.ReadResponse(conn.GetConfig(ctx, cmdutil.WithHeader("Accept", mediaYAML)))
 	if err != nil {
 		return err
+	}
+
+	// A trial takes time, in which other tools may write. That is no conflict if the document still does the same.
+	if trial != nil && before.Revision() != planned.Revision() {
+		again, r, err := o.plan(ctx, conn, text)
+		if err == nil && reflect.DeepEqual(again.Changes, plan.Changes) && reflect.DeepEqual(again.Effects, plan.Effects) {
+			planned = r
+		}
 	}
 
 	// If an earlier attempt has applied the document, its request ID belongs to a write at an older revision.
@@ -220,7 +234,7 @@ func (o *applyOptions) applyDocument(
 
 	if o.records == (recordFlags{}) && before.Revision() == planned.Revision() { // the document has no records
 		if saved := cmdutil.SaveForUndo("config-r"+cmdutil.UnquoteETag(before.Revision())+".yaml", before.Body); saved != "" {
-			cmdutil.PrintUndo(out, "apply", "--prune", "-f", saved, "--if-revision", revision)
+			cmdutil.PrintUndo(out, "apply", "--prune", "--no-probe", "-f", saved, "--if-revision", revision)
 			return nil
 		}
 	}

@@ -30,7 +30,7 @@ func objectKindIDs() (list []string) {
 
 func deleteCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var dryRun, yes bool
-	o := &applyOptions{prune: true, hasRevision: true, copied: true}
+	o := &applyOptions{prune: true, hasRevision: true, copied: true, noProbe: true}
 	kinds := objectKindIDs()
 	c := &cobra.Command{
 		Use:   "delete KIND/NAME...",

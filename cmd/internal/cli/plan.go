@@ -14,8 +14,9 @@ func planCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 		Long: `Preview a configuration document without applying it. The preview shows each new object in
 full, each changed field, the clients that would get a different answer, and any warnings.
 
-Exits with 2 if there are changes and 0 if there are none. With --probe, it exits with 1
-if a new or changed health check fails whose server would get clients.`,
+Exits with 2 if there are changes and 0 if there are none. It probes nothing without
+--probe. With it, it exits with 1 if a new or changed health check fails whose server
+would get clients.`,
 		Example: "  meridian plan -f meridian.yaml\n  meridian plan -f meridian.yaml --prune -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

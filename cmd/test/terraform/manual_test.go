@@ -50,7 +50,7 @@ output "data" {
 	s.edit(`name = "gtm.example.com"`, "name = meridian_zone.main.id") // TestProductionPage has that zone
 
 	// Nothing runs at the example's addresses. Both get the same probe on loopback, so that neither is more responsive.
-	s.edit(`confirm          = "1s"`, `confirm = "1s"`+"\n"+`target = { address = "127.0.0.1", port = 1 }`)
+	s.edit(`interval = "5s"`, `interval = "5s"`+"\n"+`target = { address = "127.0.0.1", port = 1 }`)
 	contains(t, s.apply(), "8 added", "!would refuse", "ns1.example.net,ns2.example.net,ns3.example.net unsigned a")
 	s.planIsEmpty()
 	awaitAnswer(t, c, 0, us)
@@ -80,7 +80,7 @@ output "data" {
 	call(c, http.MethodDelete, "/safety-rules/two", "")
 
 	t.Log("One apply removes a region, and renames the monitor that is in use.")
-	s.edit(`name             = "web"`, `name = "https"`)
+	s.edit(`name     = "web"`, `name = "https"`)
 	contains(t, s.apply(), "1 added, 2 changed, 3 destroyed")
 	awaitAnswer(t, c, 1, us)
 

@@ -64,7 +64,7 @@ func (s *site) apply(document string) {
 	s.T.Helper()
 	file := filepath.Join(s.T.TempDir(), "document.yaml")
 	harness.WriteFile(s.T, file, document)
-	s.run("apply", "-f", file, "--replace-records", "--yes")
+	s.run("apply", "-f", file, "--replace-records", "--yes", "--no-probe")
 }
 
 // returns reports whether a server answers a name of the zone with an address.

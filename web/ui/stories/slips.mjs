@@ -32,6 +32,7 @@ export default {
     await s.put('PUT', '/pools/slips', { name: 'slips', region: 'us-east', monitor: 'web', endpoints })
     await s.put('PUT', '/services/slips.example.com', { name: 'slips.example.com', steer: { pool: 'slips' } })
     await s.step('a mistyped address stops the save', async () => {
+      await s.until('the service works', async () => assert.equal((await f.stored('/health?pool=slips')).counts.up, 1))
       await s.go(page, '/edit/pool/slips')
       await f.fill({ Address: '127.0.11.1' })
       await f.button('Save changes').click()

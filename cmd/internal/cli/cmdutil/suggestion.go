@@ -2,6 +2,7 @@ package cmdutil
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -88,7 +89,9 @@ func (b *SuggestedBatch) Probe(ctx context.Context, w io.Writer, participle, adv
 	if trial.Ok {
 		return nil
 	}
-	return fmt.Errorf("nothing was %s, because a server did not pass its health check\n%s", participle, trialAdvice(trial.Checks, advice))
+
+	reason := cmp.Or(trial.Refusal, "a server did not pass its health check")
+	return fmt.Errorf("nothing was %s, because %s\n%s", participle, reason, trialAdvice(trial.Checks, advice))
 }
 
 // trialAdvice says what to do about the checks that block a change. advice is for those that failed.

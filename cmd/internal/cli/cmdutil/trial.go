@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// PrintTrial prints a trial's summary, and the checks that did not pass on every node. trial may be nil.
+// PrintTrial prints a trial's summary, the checks that did not pass on every node, and its warnings. trial may be nil.
 func PrintTrial(w io.Writer, trial *api.Trial) {
 	if trial == nil {
 		return
@@ -42,6 +42,7 @@ func PrintTrial(w io.Writer, trial *api.Trial) {
 		}
 	}
 
+	PrintWarnings(w, trial.Warnings)
 	if len(narrow) > 0 {
 		fmt.Fprintf(w, "warning: %s passed with no vote to spare, so a healthy server could stay down while another node is away; "+
 			"correct what the nodes report above, such as a firewall or too short a timeout\n", strings.Join(slices.Compact(narrow), ", "))

@@ -72,3 +72,33 @@ func TestTrialWithoutSpareVote(t *testing.T) {
 		}
 	}
 }
+
+func TestTrialProvesOnlyWhatAbsentVantagesCannotOutvote(t *testing.T) {
+	samples := map[rune]trialReply{
+		'U': {"c": {OK: true}}, 'D': {"c": {Error: "connection refused"}},
+		'F': {"c": {Refused: true, Error: "add it to probing.allow"}}, 'B': {"c": {Refused: true, Error: "too many probes"}},
+	}
+
+	// A is an agent, and - a silent node.
+	for votes, want := range map[string]string{
+		"DDD": "failed", "DD-": "failed", "DFF": "failed", "DDDAA": "failed", "D--": "failed partial", "DBB": "failed partial", "DAA": "failed partial",
+		"FFF": "unknown forbidden", "FF-": "unknown", "FFB": "unknown", "FFFA": "unknown", "UFF": "passed",
+	} {
+		var replies []rpc.Reply[trialReply]
+		for _, vote := range strings.TrimRight(votes, "A") {
+			replies = append(replies, rpc.Reply[trialReply]{Value: samples[vote]})
+		}
+
+		r := judgeTrial(&policy.Check{ID: "c"}, replies, strings.Count(votes, "A"))
+		got := r.Result
+		if r.Partial {
+			got += " partial"
+		}
+		if r.Forbidden {
+			got += " forbidden"
+		}
+		if got != want {
+			t.Errorf("%s: got %s, want %s", votes, got, want)
+		}
+	}
+}

@@ -15,6 +15,7 @@ declare module '@tanstack/react-router' {
       unpublished: string[]
       undoable?: boolean
       trial?: string
+      warnings?: string[]
       notes?: string[]
       steps?: Schemas['ProviderStep'][]
       zone?: string
@@ -28,7 +29,7 @@ export function Saved() {
   if (!saved) return null
   const late = some(saved.unpublished, 8)
   return (
-    <Alert role="status" py="xs" color={late ? 'yellow' : 'teal'}>
+    <Alert role="status" py="xs" color={late || saved.warnings?.length ? 'yellow' : 'teal'}>
       Saved {saved.what} as{' '}
       <Go
         to="/changes/history/$revision"
@@ -53,6 +54,9 @@ export function Saved() {
           </Go>
         </>
       )}
+      {saved.warnings?.map((warning) => (
+        <Advice key={warning} text={`Warning: ${warning}.`} />
+      ))}
       {saved.notes?.map((note) => (
         <Advice key={note} text={note} />
       ))}

@@ -19,7 +19,8 @@ export function TrialAlert({ objection, plan, saveAnyway }: Props) {
     <Alert color="red" py="xs">
       <Stack gap="xs" align="flex-start" style={{ overflowWrap: 'anywhere' }}>
         <Text size="sm">
-          <b>Not saved.</b> {objection.summary}.{blocking.length > 0 && ' Check the addresses and the health check.'}
+          <b>Not saved.</b> {objection.refusal && `The change was refused, because ${objection.refusal}. `}
+          {objection.summary}.{blocking.length > 0 && ' Check the addresses and the health check.'}
         </Text>
         {blocking.slice(0, most).map((c) => (
           <Text size="sm" key={c.check}>

@@ -2,10 +2,7 @@ import { type Schemas, write } from '../../api/client'
 import { problemOf } from '../../api/problem'
 
 /** Why a change was not saved at once. */
-export type Objection = Pick<Schemas['Trial'], 'summary' | 'checks'>
-
-// The write would be refused in the same way, and its error is shown at the right field.
-const refusals = ['invalid', 'stale', 'forbidden', 'unsafe', 'not-found']
+export type Objection = Pick<Schemas['Trial'], 'summary' | 'checks' | 'refusal'>
 
 // A mistyped further address would never be served, so the user is asked about it too.
 const isFailedAddress = (c: Schemas['TrialCheck']) => c.result === 'failed' && c.check.includes('#')
@@ -14,18 +11,26 @@ const isFailedAddress = (c: Schemas['TrialCheck']) => c.result === 'failed' && c
 export const readdresses = (edits: Schemas['Edit'][]): boolean =>
   edits.some((e) => /\]\.(address|hostname|resolve|records)/.test(e.field ?? ''))
 
-/** Has the nodes try the new and changed health checks of a batch. */
-export async function tryChecks(changes: Schemas['ChangeItem'][]): Promise<{ note?: string; objection?: Objection }> {
+/** What a trial means for a save. */
+interface Outcome {
+  note?: string
+  warnings?: string[]
+  objection?: Objection
+}
+
+/**
+ * Has the nodes try the new and changed health checks of a batch. It objects if they refuse the change, and with
+ * `eachServer` also if any server fails, as the commands that edit servers do.
+ */
+export async function tryChecks(changes: Schemas['ChangeItem'][], eachServer = false): Promise<Outcome> {
   try {
-    const { body } = await write('post', '/changes/probe', { body: { changes } })
+    const params = { header: { 'X-Trial': eachServer ? 'full' : 'quick' } }
+    const { body } = await write('post', '/changes/probe', { params, body: { changes } })
     const checks = body.checks.map((c) => ({ ...c, blocking: c.blocking || isFailedAddress(c) }))
-    if (!body.ok || checks.some(isFailedAddress)) return { objection: { ...body, checks } }
-    return body.total > 0 ? { note: body.summary } : {}
+    const failed = checks.some((c) => c.blocking && c.result === 'failed')
+    if (body.refusal || (eachServer && failed)) return { objection: { ...body, checks } }
+    return body.total > 0 ? { note: body.summary, warnings: body.warnings } : {}
   } catch (error) {
-    const { kind, detail, problems } = problemOf(error)
-    if (refusals.includes(kind) || problems?.length) return {}
-    const summary = `The health checks could not be tried: ${detail.replace(/\.$/, '')}`
-    // A cluster that is being upgraded has no trials yet, which must not stop every save.
-    return kind === 'conflict' ? { note: summary } : { objection: { summary, checks: [] } }
+    return { warnings: [`the health checks could not be tried: ${problemOf(error).detail.replace(/\.$/, '')}`] }
   }
 }

@@ -145,7 +145,7 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, current:
     })
   }
 
-  /** Returns false if the input has errors. Unless `anyway` is set, new and changed health checks must pass first. */
+  /** Returns false if the input has errors. Unless `anyway` is set, new and changed health checks are tried first. */
   async function save(how: 'apply' | 'draft', anyway = false): Promise<boolean> {
     if (blocked || saving) return true
     setSubmitted(true)
@@ -176,6 +176,7 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, current:
           revision,
           unpublished,
           trial: trial.note,
+          warnings: trial.warnings,
           notes: readdress.advice?.notes,
           steps: (suggestion.service ?? zone)?.steps,
           zone: zone?.name,

@@ -68,7 +68,7 @@ export function useEdit(outline: Outline | undefined, done: () => void) {
     async (input: { request: string; seen: Got<Preview>; reason: string; how: 'apply' | 'anyway' | 'draft' }) => {
       const { request, seen, reason, how } = input
       const { summary, changes, notes } = seen.body
-      const trial = how === 'apply' ? await tryChecks(changes) : {}
+      const trial = how === 'apply' ? await tryChecks(changes, true) : {}
       if (trial.objection) return trial.objection
 
       const basis = { seen, shown, reread: () => previewOf(request) }
@@ -88,6 +88,7 @@ export function useEdit(outline: Outline | undefined, done: () => void) {
           unpublished,
           undoable: true,
           trial: trial.note,
+          warnings: trial.warnings,
           notes: outline?.action === 'addServer' ? [] : notes,
         }
         await navigate({
