@@ -2,6 +2,7 @@ package web
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/rand"
 	"net/http"
 	"slices"
@@ -28,7 +29,7 @@ func (s *server) auditRead(c *gin.Context, note change.Change, localKind string)
 		return err
 	}
 	if err != nil {
-		s.auditLocally(c, localKind, note.Reason)
+		s.auditLocally(c, localKind, cmp.Or(note.Reason, "no reason was given"))
 	}
 	return nil
 }
