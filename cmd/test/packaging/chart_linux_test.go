@@ -265,7 +265,7 @@ func TestChartAdvises(t *testing.T) {
 
 	k.exec(first, "zone create gtm.example.net --yes --nameserver "+first.hostname, "", 0)
 	k.refusal(first, "cluster check", "meridian zone set gtm.example.net gtm.example.net. 3600 NS NAMESERVER")
-	k.exec(first, "zone set gtm.example.net gtm.example.net. 3600 NS ns1.example.org.", "", 0)
+	k.exec(first, "zone set gtm.example.net gtm.example.net. 3600 NS ns1.example.org. --override keep-names", "", 0)
 	k.exec(first, "cluster check", "No problems found", 1)
 }
 

@@ -208,7 +208,9 @@ func contains(t *testing.T, text string, wants ...string) {
 func checkEmpty(t *testing.T, c *harness.Cluster) {
 	t.Helper()
 	harness.Eventually(t, time.Minute, "everything is destroyed", func() error {
-		if left := call(c, http.MethodGet, "/config", "") + call(c, http.MethodGet, "/zones", ""); left != `{}{"items":[]}` {
+		const builtIn = `"safetyRules":[{"name":"keep-names","maxRemoved":"20%"}]` // it stays unless it was imported
+		config := strings.Replace(call(c, http.MethodGet, "/config", ""), builtIn, "", 1)
+		if left := config + call(c, http.MethodGet, "/zones", ""); left != `{}{"items":[]}` {
 			return fmt.Errorf("left: %.2000s", left)
 		}
 		return nil

@@ -46,7 +46,7 @@ func TestFailureLastsUntilAnEditOrSuccess(t *testing.T) {
 	fail()
 	receiver.Webhook = &notification.WebhookReceiver{URL: broken.URL + "/other"}
 	receiver.Route = &notification.Route{Severities: []string{notification.Critical}} // so that the edit is not delivered
-	w.apply(change.PutConfig{Config: policy.Config{Notifications: []notification.Receiver{receiver}}})
+	w.apply(change.PutConfig{Config: policy.Config{Notifications: []notification.Receiver{receiver}}, Merge: true})
 	eventually(t, "an edit forgets the failure", forgotten)
 
 	fail()
