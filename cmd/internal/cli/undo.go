@@ -46,8 +46,8 @@ including other people's, so preview it with --dry-run. To revert a single revis
 meridian undo.
 
 A rollback creates a new revision and passes the same checks as any change. It asks before
-deleting objects. Tokens, secrets and members are not affected. Nor are drains, shares and
-forced states, except that a drain stays with its servers.`,
+deleting objects or changing another owner's. Tokens, secrets and members are not affected.
+Nor are drains, shares and forced states, except that a drain stays with its servers.`,
 		Example: "  meridian rollback 16 --dry-run\n  meridian rollback 16 --reason \"the new weights overload Frankfurt\"",
 	})
 }

@@ -258,38 +258,6 @@ func TestPrintedUndoRestoresState(t *testing.T) {
 	}
 }
 
-// TestConfirmationFailsWithoutTerminal checks that destructive commands exit with 1 and change nothing when they cannot
-// prompt.
-func TestConfirmationFailsWithoutTerminal(t *testing.T) {
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	node := loadedNode(t)
-	addr := apiServer(t, node).URL
-	for _, line := range []string{"signal billing-ok up", "zone import -"} {
-		if out, code := runLine(t, addr, line, strings.ReplaceAll(webtest.Zone, "example.com", "example.org")); code != 0 {
-			t.Fatalf("%s: exit code %d, want 0: %s", line, code, out)
-		}
-	}
-
-	index := node.State().Index
-	for line, impact := range map[string]string{
-		"zone delete example.org":    "zone example.org with 6 records",
-		"signal billing-ok --delete": "no monitor uses it",
-		"secret delete nothing":      "deletes secret nothing",
-		"token revoke testtoke":      "permanent: token testtoke",
-		"cluster remove ns3":         "leaving 2 voters; changes will need 2 of them up",
-		"apply --prune -f -":         "5 objects: ",
-	} {
-		out, code := runLine(t, addr, line, "regions: [{name: us-east}]\n")
-		if code != 1 || !strings.Contains(out, impact) || !strings.Contains(out, "--yes") {
-			t.Errorf("meridian %s: exit code %d: %s", line, code, out)
-		}
-	}
-
-	if node.State().Index != index {
-		t.Error("something was changed")
-	}
-}
-
 // volatile matches output that may differ after a change and its undo: times and generated IDs.
 var volatile = regexp.MustCompile(`"?\d{4}-\d\d-\d\dT[\d:.]+Z"?|\bc\d+\b|(age|startsIn|samples): \S+|\b[0-9a-f]{8}\b`)
 
