@@ -286,10 +286,13 @@ func (wait *drainWait) rowOutcome(v api.Control, r api.TrafficRow) drainOutcome 
 		return drainOutcome{text: "waiting: the logs and loads do not show yet that the traffic has left"}
 	case r.Before == nil || *r.Before == 0:
 		return drainOutcome{text: "waiting: there has been traffic since the drain began, and none was measured before it"}
-	case wait.live:
-		return drainOutcome{text: "waiting: " + v.Verdict.Text}
 	}
-	return drainOutcome{text: wait.remainderText(*r.Rate / *r.Before)}
+
+	share := *r.Rate / *r.Before
+	if wait.live {
+		return drainOutcome{text: fmt.Sprintf("waiting: %.1f%% of the traffic remains at %s", 100*share, policy.EndpointPath(r.Endpoint))}
+	}
+	return drainOutcome{text: wait.remainderText(share)}
 }
 
 // remainderText says which share of the traffic remains. So that it does not flood a log, it changes only in steps of ten
