@@ -19,6 +19,17 @@ var (
 	headingPattern = regexp.MustCompile(`(?m)^#+ (.*)$`)
 )
 
+// forgetSources forgets the loads that a page has reported, because a later page's drain would wait for them.
+func forgetSources(c *harness.Cluster) {
+	var sources struct{ Items []struct{ ID string } }
+	c.Must(c.CallAPI(0, http.MethodGet, "/sources", "", nil, &sources))
+	for _, s := range sources.Items {
+		if out, err := c.RunCLI(0, "source", "forget", s.ID); err != nil {
+			c.T.Fatalf("forgetting %s: %v\n%s", s.ID, err, out)
+		}
+	}
+}
+
 // TestDocsCommands runs the commands of docs/ against three real nodes, page by page, and checks the list of metrics.
 func TestDocsCommands(t *testing.T) {
 	t.Parallel()
@@ -30,6 +41,7 @@ func TestDocsCommands(t *testing.T) {
 	for _, file := range slices.Sorted(maps.Keys(pages)) {
 		if !pagesWithOwnTests[filepath.Base(file)] {
 			ran += harness.RunPage(t, c, file, pages[file])
+			forgetSources(c)
 		}
 	}
 	if ran < 30 {
