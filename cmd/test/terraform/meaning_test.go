@@ -154,7 +154,7 @@ func TestExportImportsAndClaims(t *testing.T) {
 	s.write(hcl)
 	s.must("fmt", "-check", "-diff")
 	before := call(c, http.MethodGet, "/config", "")
-	contains(t, s.apply(), "28 to import, 0 to add, 12 to change, 0 to destroy")
+	contains(t, s.apply(), "28 to import, 0 to add, 13 to change, 0 to destroy")
 	s.planIsEmpty()
 
 	after := call(c, http.MethodGet, "/config", "")

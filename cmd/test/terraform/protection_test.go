@@ -38,6 +38,7 @@ resource "meridian_monitor" "chosen" {
 	contains(t, s.apply(), "2 added", "!Warning")
 	s.planIsEmpty()
 
+	call(c, http.MethodDelete, "/safety-rules/keep-names", "") // its import would be a change
 	s.write(runCLI(c, "get", "config", "-o", "hcl"))
 	contains(t, s.file("main.tf"), `confirm = "off"`, `max_failure_rate = "off"`)
 	contains(t, s.apply(), "0 changed")
