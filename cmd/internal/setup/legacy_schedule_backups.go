@@ -15,6 +15,7 @@ func ScheduleBackupsCommand() *cobra.Command {
 		Use:        "schedule-backups",
 		Short:      "Check that the node on this machine takes backups",
 		Deprecated: "every voter takes daily backups; for their passphrase, run meridian cluster show-passphrase",
+		Hidden:     true,
 		Args:       cobra.NoArgs,
 	}
 

@@ -151,4 +151,13 @@ func TestShowPassphrase(t *testing.T) {
 	mustEqual(t, "shown, after a reading from before the rekey", cl.s.Cluster.PassphraseShown, false)
 	cl.accept(ShowPassphrase{OldKeys: 1})
 	mustEqual(t, "shown", roundTrip(t, cl.s).Cluster.PassphraseShown, true)
+
+	cl.s = cl.s.Clone()
+	cl.s.Cluster.Rekey = &policy.Rekey{Generation: 2, Step: policy.RekeyDistribute, CA: []byte("ca"), CAKey: []byte("key")}
+	cl.s.Cluster.MemberKeys = map[string]policy.MemberKey{}
+	for id := range cl.s.Members.All {
+		cl.s.Cluster.MemberKeys[id] = policy.MemberKey{Holds: policy.AuthorityID([]byte("ca"))}
+	}
+	cl.accept(StepRekey{Generation: 2, To: policy.RekeySwitch, CA: []byte("ca"), OldKey: []byte{2}})
+	mustEqual(t, "shown, after a rekey", cl.s.Cluster.PassphraseShown, false)
 }
