@@ -72,11 +72,11 @@ func TestConfigurationKeysAreDescribed(t *testing.T) {
 
 // The defaults that the comments state are those that a node uses.
 func TestNodeDefaultsAreReal(t *testing.T) {
-	config, err := node.ParseConfig([]byte("{node: a, dataDir: /a, backup: {dir: /b}}"), "node.yaml")
+	config, err := node.ParseConfig([]byte("{node: a, dataDir: /a}"), "node.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	config.Cluster.Advertise = "" // its default is another key
+	config.Cluster.Advertise, config.Backup.Dir = "", "" // their defaults depend on other keys
 
 	text, err := json.Marshal(config)
 	if err != nil {
