@@ -17,7 +17,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/internal/cli/cmdutil"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/writes/drill"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -326,7 +325,7 @@ func printFailoverEnd(ctx context.Context, out io.Writer, conn *cmdutil.Connecti
 // targets may be about any service.
 func failingServices(ctx context.Context, conn *cmdutil.Connection, plan *api.DrillPlan, states map[string]string) ([]string, error) {
 	works := func(id string) bool {
-		return states[id] != string(assess.StateDown) && states[id] != string(assess.StateDegraded)
+		return states[id] != "down" && states[id] != "degraded"
 	}
 	failing := slices.DeleteFunc(slices.Sorted(maps.Keys(states)), works)
 	if len(failing) == 0 {
