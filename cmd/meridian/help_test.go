@@ -63,7 +63,7 @@ func TestHelpTexts(t *testing.T) {
 		{"__complete help s", "\nscripting\t", true},
 		{"__complete help s", "\nstatus\t", true},
 		{"__complete help zone s", "scripting", false},
-		{"drain --help", "(--for: up to 24h)", true},
+		{"drain --help", "such drains last 24h", true},
 		{"undrain --help", "--for", false},
 		{"lift --help", "--for", false},
 	} {
