@@ -20,14 +20,14 @@ func TestLocalRequestsNeedNoToken(t *testing.T) {
 		"GET /metrics HTTP/1.1\r\nHost: ns1.example.com:" + port + "\r\n\r\n", // the machine's own host name
 		"GET /metrics HTTP/1.1\r\nHost: localhost:9999\r\n\r\n",               // an SSH tunnel
 		"GET /metrics HTTP/1.0\r\n\r\n",
-		"GET /api/v1/tokens HTTP/1.1\r\nHost: " + api + "\r\nAuthorization: Bearer glass\r\n\r\n",
+		"GET /api/v1/controls HTTP/1.1\r\nHost: " + api + "\r\nAuthorization: Bearer glass\r\n\r\n",
 	} {
 		if code := rawStatus(t, "tcp", api, request); code != 200 {
 			t.Errorf("the local request %q: status %d, want 200", request, code)
 		}
 	}
 
-	for _, request := range []string{"GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n", "GET /api/v1/tokens HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer glass\r\n\r\n"} {
+	for _, request := range []string{"GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n", "GET /api/v1/controls HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer glass\r\n\r\n"} {
 		if code := rawStatus(t, "unix", socket, request); code != 200 {
 			t.Errorf("over the socket, %q: %d", request, code)
 		}
