@@ -70,3 +70,19 @@ func TestWaitingForAFailoverFailsIfItsServiceIsDown(t *testing.T) {
 		}
 	}
 }
+
+func TestWaitingForAFailoverFailsIfTheStatusIsOld(t *testing.T) {
+	addr := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+		text := `{"id": "d17", "real": true, "phase": "done", "over": true, "plan": {"name": "leave"}}`
+		if r.URL.Path == "/api/v1/status" {
+			text = `{"current": false, "headline": "ns1 has no leader", "byService": {"www.example.com": "unknown"}}`
+		}
+
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = io.WriteString(w, text)
+	})
+
+	if out, code := runLine(t, addr, "failover show d17 --wait", ""); code != 1 || !strings.Contains(out, "is not known") {
+		t.Errorf("exit code %d, want 1 because the result is not known:\n%s", code, out)
+	}
+}

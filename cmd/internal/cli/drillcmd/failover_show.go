@@ -311,6 +311,9 @@ func printFailoverEnd(ctx context.Context, out io.Writer, conn *cmdutil.Connecti
 	if err == nil {
 		failing, err = failingServices(ctx, conn, &r.Plan, status.ByService)
 	}
+	if err == nil && len(failing) == 0 && !status.Current {
+		err = errors.New(status.Headline)
+	}
 	if err != nil {
 		return fmt.Errorf("failover %s has run its steps, but whether its services work is not known; see meridian status: %w", r.Id, err)
 	}
