@@ -63,8 +63,8 @@ func (s *server) PreviewUpgrade(c *gin.Context) {
 
 	preview := api.UpgradePreview{Level: feature.Latest, Warnings: append([]string{}, warnings...)}
 	if rule, ok := change.MissingKeepNames(s.cfg.Node.State()); ok {
-		preview.Warnings = append(preview.Warnings, fmt.Sprintf("the cluster gets the safety rule %s, which refuses a change that removes over %v of a zone's names; "+
-			"a job that does so on purpose then needs --override %[1]s", rule.Name, rule.MaxRemoved))
+		preview.Warnings = append(preview.Warnings, fmt.Sprintf("the cluster gets the safety rule %s, which refuses a change that removes over %v of a zone's names, "+
+			"every service or all NS records; a job that does so on purpose then needs --override %[1]s, and ExternalDNS --allow-removal", rule.Name, rule.MaxRemoved))
 	}
 
 	for _, svc := range services {
