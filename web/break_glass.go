@@ -110,16 +110,26 @@ func (s *server) drainLocally(c *gin.Context, id string, in controlRequest) {
 	})
 }
 
-// breakGlassAdvice says how to make a drain without a leader. It returns "" for any other change, and while there is a leader.
-func (s *server) breakGlassAdvice(body change.Body) string {
-	b, ok := body.(change.PutControl)
-	local, hasToken := s.cfg.Local.(suspender)
-	if !ok || b.Action != policy.Drain || b.Reboot || !hasToken || s.cfg.Leaderless == nil || s.cfg.Leaderless() == 0 {
+// breakGlassAdvice says how to make an immediate drain without a leader. It returns "" while there is a leader, and for any
+// other change: a break-glass drain would move clients sooner than was asked. A sidecar cannot follow the advice.
+func (s *server) breakGlassAdvice(ch change.Change) string {
+	b, ok := ch.Body.(change.PutControl)
+	if !ok || b.Action != policy.Drain || b.StartsIn != 0 || b.Ramp != nil || b.GiveWay || b.Reboot || ch.Scopes.Fleet() != "" {
 		return ""
 	}
 
-	return fmt.Sprintf("If no node has a leader within a minute, run `meridian drain %s --reason TEXT --break-glass --token-file %s` as root on every node that still answers; "+
-		"see /docs/operate/emergencies#break-glass-drains", wording.ShellQuote(b.Target), wording.ShellQuote(local.TokenFile()))
+	local, hasToken := s.cfg.Local.(suspender)
+	if !hasToken || s.cfg.Leaderless == nil || s.cfg.Leaderless() == 0 {
+		return ""
+	}
+
+	lasts := "24h" // the previous release has a shorter default
+	if b.ExpiresIn > 0 && time.Duration(b.ExpiresIn) < 24*time.Hour {
+		lasts = b.ExpiresIn.String()
+	}
+
+	return fmt.Sprintf("If no node has a leader within a minute, run `meridian drain %s --reason TEXT --for %s --break-glass --token-file %s` as root on every node that still answers; "+
+		"see /docs/operate/emergencies#break-glass-drains", wording.ShellQuote(b.Target), lasts, wording.ShellQuote(local.TokenFile()))
 }
 
 // localControl returns the break-glass drain with the given ID.

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -190,16 +191,41 @@ type localWithFile struct {
 func (*localWithFile) TokenFile() string { return "/data/breakglass.token" }
 
 func TestDrainWithoutLeaderNamesBreakGlass(t *testing.T) {
-	for leaderless, want := range map[time.Duration]bool{0: false, time.Minute: true} {
-		s := newTestServer()
-		s.cfg.Local = &localWithFile{}
-		s.cfg.Leaderless = func() time.Duration { return leaderless }
-		s.cfg.Node.(*webtest.Node).FailWrites(apierr.Errorf(apierr.Unavailable, "no leader"))
+	for _, c := range []struct {
+		leaderless time.Duration
+		more       string
+		lasts      string // in the advice; "" for no advice
+	}{
+		{0, "", ""},
+		{time.Minute, "", "24h"},
+		{time.Minute, `,"expiresIn":"2h"`, "2h0m0s"},
+		{time.Minute, `,"expiresIn":"48h"`, "24h"},
+		{time.Minute, `,"startsIn":"72h"`, ""},
+		{time.Minute, `,"ramp":{"over":"10m"}`, ""},
+		{time.Minute, `,"giveWay":true`, ""},
+	} {
+		s := newLeaderlessServer(c.leaderless)
+		w := breakGlassCall(s, "127.0.0.1:9", "POST", "/controls", `{"target":"region/eu","action":"drain","reason":"x"`+c.more+`}`, "Authorization", "Bearer "+webtest.Token)
 
-		w := breakGlassCall(s, "127.0.0.1:9", "POST", "/controls", `{"target":"region/eu","action":"drain","reason":"x"}`, "Authorization", "Bearer "+webtest.Token)
-		got := strings.Contains(w.Body.String(), "meridian drain region/eu --reason TEXT --break-glass --token-file /data/breakglass.token")
-		if w.Code != http.StatusServiceUnavailable || got != want {
-			t.Errorf("after %v without a leader: status %d, want 503 and the advice=%v: %s", leaderless, w.Code, want, w.Body)
+		got, want := w.Body.String(), "meridian drain region/eu --reason TEXT --for "+c.lasts+" --break-glass --token-file /data/breakglass.token"
+		if w.Code != http.StatusServiceUnavailable || strings.Contains(got, "--break-glass") != (c.lasts != "") || (c.lasts != "" && !strings.Contains(got, want)) {
+			t.Errorf("%+v: status %d, want 503 and that advice: %s", c, w.Code, got)
 		}
 	}
+}
+
+func TestSidecarIsNotToldToBreakGlass(t *testing.T) {
+	ch := change.Change{Scopes: policy.Scopes{"fleet/web"}, Body: change.PutControl{Target: "endpoint/web/a", Action: policy.Drain}}
+	if got := newLeaderlessServer(time.Minute).breakGlassAdvice(ch); got != "" {
+		t.Errorf("advice = %q, want none", got)
+	}
+}
+
+// newLeaderlessServer returns a server whose writes fail, and that has had no leader for some time.
+func newLeaderlessServer(leaderless time.Duration) *server {
+	s := newTestServer()
+	s.cfg.Local = &localWithFile{}
+	s.cfg.Leaderless = func() time.Duration { return leaderless }
+	s.cfg.Node.(*webtest.Node).FailWrites(apierr.Errorf(apierr.Unavailable, "no leader"))
+	return s
 }

@@ -39,7 +39,7 @@ func (s *server) StartDrill(c *gin.Context, params api.StartDrillParams) {
 
 	out, err := s.propose(c, ch)
 	if err != nil {
-		s.writeError(c, s.withLeaderlessAdvice(err, ch.Body))
+		s.writeError(c, s.withLeaderlessAdvice(err, ch))
 		return
 	}
 

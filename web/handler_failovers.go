@@ -28,14 +28,14 @@ func failoverStart(in api.DrillStart) (change.Body, error) {
 }
 
 // withLeaderlessAdvice adds what to do instead to the error of a drain or a real failover that no leader has taken.
-func (s *server) withLeaderlessAdvice(err error, body change.Body) error {
+func (s *server) withLeaderlessAdvice(err error, ch change.Change) error {
 	refusal, ok := errors.AsType[*apierr.Error](err)
 	if !ok || refusal.Kind != apierr.Unavailable {
 		return err
 	}
 
-	advice := s.breakGlassAdvice(body)
-	if r := failoverOf(s.cfg.Node.State(), body); r.Real && !r.Ended() {
+	advice := s.breakGlassAdvice(ch)
+	if r := failoverOf(s.cfg.Node.State(), ch.Body); r.Real && !r.Ended() {
 		advice = drill.LeaderlessAdvice(&r)
 	}
 	if advice == "" {

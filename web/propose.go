@@ -187,7 +187,7 @@ func (s *server) checkScopes(c *gin.Context, ch change.Change) error {
 func (s *server) proposeOrAbort(c *gin.Context, ch change.Change) (policy.Outcome, bool) {
 	out, err := s.propose(c, ch)
 	if err != nil {
-		s.writeError(c, s.withLeaderlessAdvice(err, ch.Body))
+		s.writeError(c, s.withLeaderlessAdvice(err, ch))
 	}
 	return out, err == nil
 }

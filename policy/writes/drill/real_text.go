@@ -169,7 +169,8 @@ func LeaderlessAdvice(r *policy.Drill) string {
 			"do its remaining steps by hand (meridian failover show %[1]s); see /docs/operate/failover#without-a-leader", r.ID)
 	}
 
-	drains := drainCommands(r.Plan.Targets(), " --break-glass --token-file /var/lib/meridian/breakglass.token")
+	// The previous release has a shorter default for --for.
+	drains := drainCommands(r.Plan.Targets(), " --for 24h --break-glass --token-file /var/lib/meridian/breakglass.token")
 	return "No plan can run without a leader. If none returns within a minute, run `" + drains +
 		"` as root on every node that still answers, and then do the other steps by hand; see /docs/operate/failover#without-a-leader"
 }
