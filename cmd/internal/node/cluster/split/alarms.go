@@ -41,8 +41,8 @@ func AddAlarms(s *policy.State, leader string, replies []reply, a *policy.Alarms
 	}
 }
 
-// Possible reports whether some voters serve more than one region.
-func Possible(voters []policy.Member) bool {
+// isPossible reports whether some voters serve more than one region.
+func isPossible(voters []policy.Member) bool {
 	regions := map[string]bool{}
 	for _, m := range voters {
 		if isSite(m) {

@@ -53,22 +53,16 @@ func (svc *Service) Following(ctx context.Context) (ids []string) {
 	return ids
 }
 
-// Splits returns the alarms about regions that have lost each other. A drain waits for it, so it asks only the voters, and
-// only if they could be split.
+// Splits returns the alarms about regions that have lost each other. A drain waits for it, so it takes at most half a second.
 func (svc *Service) Splits(ctx context.Context) []policy.Alarm {
-	s, leader := svc.State(), svc.Leaders.LeaderLabel()
-	voters := find.Voters(s, "")
-	if leader == "" || !split.Possible(voters) {
-		return nil
-	}
+	return svc.inquiry.Alarms(ctx, svc.State(), svc.Leaders.LeaderLabel(), svc.viewOf)
+}
 
-	own := func(context.Context) (rpc.StatusReply, error) { return svc.reply(rpc.StatusRequest{}), nil }
-	replies := rpc.Broadcast(ctx, svc.Peers, voters, siteTimeout, rpc.CallStatus, rpc.StatusRequest{}, own)
-	svc.addDistantViews(ctx, replies)
-
-	var found policy.Alarms
-	split.AddAlarms(s, leader, replies, &found)
-	return found.Coded
+// viewOf returns a voter's view, or nil. It asks through the leader at once if this node does not hear the voter, and the
+// leader does not call one that it does not hear either.
+func (svc *Service) viewOf(ctx context.Context, m policy.Member) *rpc.SiteView {
+	own := func(context.Context) (*rpc.SiteView, error) { return svc.Split.View(), nil }
+	return rpc.Gather(ctx, svc.Peers, []policy.Member{m}, rpc.SilentAfter, callSite, struct{}{}, own)[0].Value
 }
 
 // A survey holds what other servers have said for one cluster status.

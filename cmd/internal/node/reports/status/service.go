@@ -75,6 +75,8 @@ type Service struct {
 	BreakGlass *breakglass.Controller
 	Vantage    *vantage.Vantage
 	Crashes    *crashloop.Guard
+
+	inquiry split.Inquiry
 }
 
 // callSite asks a voter only for its view of the other regions. The leader forwards it.
