@@ -3,8 +3,11 @@ package web
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/answers/steer"
+	"github.com/meridian-gtm/meridian/policy/answers/whatif"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
@@ -18,34 +21,47 @@ func (s *server) admitDrains(ctx context.Context, ch change.Change) (change.Body
 		return withoutUnknownForce(state, ch.Body), nil
 	}
 
-	err := s.checkSplit(ctx, state, ch.Body)
+	err := checkSplit(state, ch.Body, s.splits(ctx))
 	if err == nil && state.Feature < feature.ForcedDrains {
 		err = s.checkLegacyDestinations(state, ch)
 	}
 	return withoutUnknownForce(state, ch.Body), err
 }
 
+// splits returns a function that finds the regions that have lost each other, when it is first called.
+func (s *server) splits(ctx context.Context) func() []policy.Alarm {
+	return sync.OnceValue(func() []policy.Alarm {
+		if s.cfg.Splits == nil {
+			return nil
+		}
+		return s.cfg.Splits(ctx)
+	})
+}
+
 // checkSplit refuses an unforced drain that sends clients out of a region that is split from another. The servers across the
 // cut pass their probes, so the state does not show that those clients cannot reach them.
-func (s *server) checkSplit(ctx context.Context, state *policy.State, b change.Body) error {
-	left := regionsLeft(state, change.UnforcedDrains(b))
-	if len(left) == 0 || s.cfg.Splits == nil { // the drain of dead servers must not wait for other nodes
+func checkSplit(state *policy.State, b change.Body, splits func() []policy.Alarm) error {
+	taken, emptied := takenServers(state, change.UnforcedDrains(b))
+	if len(emptied) == 0 { // the drain of dead servers must not wait for other nodes
 		return nil
 	}
 
-	for _, split := range s.cfg.Splits(ctx) {
-		if at := slices.IndexFunc(split.Regions, func(region string) bool { return left[region] }); at >= 0 {
-			return apierr.Errorf(apierr.Unsafe, "the link between regions %s and %s is cut, so a drain in %s may send its clients to servers that they cannot reach; "+
-				`repair the link (meridian status), or use force (--force, or "force": true)`, split.Regions[0], split.Regions[1], split.Regions[at]).WithCode(message.NeedsForce)
+	for _, split := range splits() {
+		for _, region := range split.Regions {
+			if leavesRegion(state, region, emptied[region], taken) {
+				return apierr.Errorf(apierr.Unsafe, "the link between regions %s and %s is cut, so a drain in %s may send its clients to servers that they cannot reach; "+
+					`repair the link (meridian status), or use force (--force, or "force": true)`, split.Regions[0], split.Regions[1], region).WithCode(message.NeedsForce)
+			}
 		}
 	}
 	return nil
 }
 
-// regionsLeft returns the regions in which a drain of some targets takes the last working servers of a pool.
-func regionsLeft(state *policy.State, targets []string) map[string]bool {
+// takenServers returns the IDs of the working servers that a drain of some targets takes out and, by region, the pools
+// that it leaves without one there.
+func takenServers(state *policy.State, targets []string) (taken map[string]bool, emptied map[string][]string) {
 	if len(targets) == 0 {
-		return nil
+		return nil, nil
 	}
 
 	controls := state.ActiveControls("")
@@ -54,7 +70,8 @@ func regionsLeft(state *policy.State, targets []string) map[string]bool {
 	}
 
 	type place struct{ pool, region string }
-	places, taken := map[place]bool{}, map[string]bool{}
+	places := map[place]bool{}
+	taken, emptied = map[string]bool{}, map[string][]string{}
 	for _, target := range targets {
 		t, err := policy.ParseTarget(target)
 		if err != nil { // Apply reports it
@@ -69,15 +86,71 @@ func regionsLeft(state *policy.State, targets []string) map[string]bool {
 		}
 	}
 
-	left := map[string]bool{}
 	for at := range places {
 		pool := &state.Pools.Ref(at.pool).Spec
 		stays := func(e policy.Endpoint) bool {
 			return e.RegionOr(pool) == at.region && !taken[policy.EndpointID(pool.Name, e.Name)] && works(pool, &e)
 		}
 		if at.region != "" && !slices.ContainsFunc(pool.Endpoints, stays) {
-			left[at.region] = true
+			emptied[at.region] = append(emptied[at.region], at.pool)
 		}
 	}
-	return left
+	return taken, emptied
+}
+
+// leavesRegion reports whether a service of some pools loses a region without the taken servers: it has no working server
+// left there, or the clients of those servers get none.
+func leavesRegion(state *policy.State, region string, pools []string, taken map[string]bool) bool {
+	if len(pools) == 0 {
+		return false
+	}
+
+	goes := func(p *steer.Pool, i int) bool { return p.Members[i].Region == region && taken[p.Members[i].ID] }
+	stays := func(p *steer.Pool, i int) bool {
+		return p.Members[i].Region == region && !goes(p, i) && !whatif.Drained(p, i) && whatif.Works(p, i)
+	}
+
+	before := whatif.NewModel(state, nil)
+	after := whatif.NewModel(state, func(p *steer.Pool, i int) steer.Member {
+		m := p.Members[i]
+		if taken[m.ID] {
+			m.Remarks = &steer.Remarks{Role: m.Role, Drained: "assumed"}
+		}
+		return m
+	})
+
+	judged, byPool := map[whatif.Key]bool{}, state.ServicesByPool()
+	for _, pool := range pools {
+		for _, id := range byPool[pool] {
+			svc := &state.Services.Ref(id).Spec
+			if judged[before.Key(svc)] {
+				continue
+			}
+
+			judged[before.Key(svc)] = true
+			if losesServers(before.Sides(svc), after.Sides(svc), goes, stays) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// losesServers reports whether a service has no server that stays, or gives none to the clients of a server that goes.
+func losesServers(before, after []whatif.Side, goes, stays whatif.Match) bool {
+	var has bool
+	for i, side := range before {
+		for was := range side.Answers {
+			if is := after[i].Answer(was.Clients, was.Kind); was.Has(goes) && !is.Has(stays) {
+				return true
+			}
+		}
+
+		for _, p := range side.Tree.Pools {
+			for m := range p.Members {
+				has = has || stays(p, m)
+			}
+		}
+	}
+	return !has
 }

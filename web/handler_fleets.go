@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -15,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
+	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/model/tail"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -155,7 +157,8 @@ func (s *server) DrainServer(c *gin.Context) {
 
 	fleet, id := callerOf(c).scopes.Fleet(), policy.EndpointID(in.Pool, in.Name)
 	if s.cfg.Node.State().FleetDrains(fleet, id) == nil {
-		if _, ok := s.proposeForFleet(c, change.PutControl{Target: id, Action: policy.Drain}, "the server is leaving"); !ok {
+		if err := s.drainLeaving(c, id, in.Force == nil || *in.Force); err != nil {
+			s.writeError(c, err)
 			return
 		}
 	}
@@ -168,6 +171,24 @@ func (s *server) DrainServer(c *gin.Context) {
 	}
 
 	s.writeJSON(c, http.StatusOK, s.drainProgress(c.Request.Context(), state, *drains[0]))
+}
+
+// drainLeaving drains a server that leaves the caller's fleet. It uses force only if that is needed, so that the audit log
+// and the history do not single out every shutdown.
+func (s *server) drainLeaving(c *gin.Context, id string, mayForce bool) error {
+	propose := func(force bool) error {
+		ch, err := s.fleetChange(c, change.PutControl{Target: id, Action: policy.Drain, Force: force}, "the server is leaving")
+		if err == nil {
+			_, err = s.propose(c, ch)
+		}
+		return err
+	}
+
+	err := propose(false)
+	if refusal, ok := errors.AsType[*apierr.Error](err); ok && refusal.Code == message.NeedsForce && mayForce {
+		return propose(true)
+	}
+	return err
 }
 
 // drainProgress returns whether the clients of a server that is about to stop have left.
@@ -237,14 +258,19 @@ func (s *server) readFleetServer(c *gin.Context) (in api.FleetServer, ok bool) {
 	return in, s.requireScope(c, "pool/"+in.Pool)
 }
 
-// proposeForFleet is like proposeOrAbort for a change that can be repeated, and so needs no Idempotency-Key.
-func (s *server) proposeForFleet(c *gin.Context, body change.Body, reason string) (policy.Outcome, bool) {
+// fleetChange returns a sidecar's change. It can be repeated, and so needs no Idempotency-Key.
+func (s *server) fleetChange(c *gin.Context, body change.Body, reason string) (change.Change, error) {
 	ch, err := s.newChange(c, "", "", nil)
+	ch.Body, ch.Reason, ch.Override = body, reason, nil
+	return ch, err
+}
+
+// proposeForFleet is like proposeOrAbort for a sidecar's change.
+func (s *server) proposeForFleet(c *gin.Context, body change.Body, reason string) (policy.Outcome, bool) {
+	ch, err := s.fleetChange(c, body, reason)
 	if err != nil {
 		s.writeError(c, err)
 		return policy.Outcome{}, false
 	}
-
-	ch.Body, ch.Reason, ch.Override = body, reason, nil
 	return s.proposeOrAbort(c, ch)
 }

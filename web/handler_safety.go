@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/answers/capacity"
 	"github.com/meridian-gtm/meridian/policy/answers/snapshot"
 	"github.com/meridian-gtm/meridian/policy/base/apierr"
+	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/message"
 	"github.com/meridian-gtm/meridian/policy/views/assess"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
@@ -117,8 +118,9 @@ func (s *server) GetSafety(c *gin.Context) {
 	needsForecasts := state.Services.Len() > maxPredictedServices && capacity.WeightsNeeded(state)
 	if len(targets)*state.Services.Len() <= maxDrainPreviewCost && !needsForecasts {
 		demand := sync.OnceValue(func() *capacity.Demand { return s.demand(c.Request.Context(), false) })
+		splits := s.splits(c.Request.Context())
 		for _, t := range targets {
-			r.Targets = append(r.Targets, s.previewDrain(c, t, now, demand))
+			r.Targets = append(r.Targets, s.previewDrain(c, t, now, demand, splits))
 		}
 	}
 
@@ -146,12 +148,21 @@ func drainTargets(s *policy.State) (list []string) {
 }
 
 // previewDrain returns whether the caller could drain target now, and otherwise the rules that forbid it.
-func (s *server) previewDrain(c *gin.Context, target string, now int64, demand func() *capacity.Demand) api.DrainOutlook {
+func (s *server) previewDrain(c *gin.Context, target string, now int64, demand func() *capacity.Demand, splits func() []policy.Alarm) api.DrainOutlook {
 	v := api.DrainOutlook{Target: target, Allowed: true, Rules: []string{}, Problems: []string{}}
-	next, out, err := s.dryRun(change.Change{
-		Actor: callerOf(c).actor, Person: callerOf(c).person, Scopes: callerOf(c).scopes, Clock: now, Reason: "what if",
-		Body: change.PutControl{Target: target, Action: policy.Drain},
+	state, drain := s.cfg.Node.State(), change.PutControl{Target: target, Action: policy.Drain}
+	next, out, err := s.dryRunOn(state, change.Change{
+		Actor: callerOf(c).actor, Person: callerOf(c).person, Scopes: callerOf(c).scopes, Clock: now, Reason: "what if", Body: drain,
 	})
+
+	// The checks of admitDrains come last here, because NeedsForce promises that nothing else forbids the drain.
+	if err == nil {
+		err = checkSplit(state, drain, splits)
+	}
+	if err == nil && state.Feature < feature.ForcedDrains {
+		err = change.CheckDestinations(state, next, drain)
+	}
+
 	if err == nil {
 		switch {
 		case !capacity.Declared(next):

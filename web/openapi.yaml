@@ -2466,7 +2466,7 @@ paths:
         Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
         Each problem names the `rule` and how to satisfy it.
         Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
-        working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
+        working servers to none that work, and for a drain that starts now and sends clients out of a region that has the alarm `regions-split`.
         With `dryRun=true`, returns the same error or 200, and changes nothing.
         Example:
         `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -8032,6 +8032,12 @@ components:
             An identity of the machine that survives its reboots and differs between copies of an image, such as the ID of a cloud instance. It has at most 128 letters, digits and characters of `._:-`.
             It decides whether an operator's drain of an earlier server applies to this one. Only a registration uses it, from feature level 20.
         dryRun: {type: boolean, description: 'Check the change, but do not make it. Only a registration accepts this.'}
+        force:
+          type: boolean
+          x-go-type-skip-optional-pointer: false
+          description: |-
+            Drain the server even if its clients have no other working server, or its region is split from another. Only a drain uses it.
+            The default is true, because a machine that shuts down cannot be held back. With false, such a drain is refused with the code `needs-force`.
       examples: [{"pool": "web-us-east", "name": "i-0abc123", "addresses": ["192.0.2.20"]}]
     FleetResult:
       type: object
@@ -8353,7 +8359,7 @@ components:
       properties:
         target: {type: string, description: The target., examples: [region/us-east]}
         allowed: {type: boolean, description: The drain is allowed.}
-        needsForce: {type: boolean, description: 'It is not allowed only because its clients have no other working server, so `force` would do.'}
+        needsForce: {type: boolean, description: 'It is not allowed only because its clients have no other working server, or its region is split from another, so `force` would do.'}
         rules: {type: array, items: {type: string}, description: The safety rules that block the drain., examples: [[keep-two]]}
         problems: {type: array, items: {type: string}, description: 'All reasons that block the drain, including those other than rules.'}
         warnings: {type: array, items: {type: string}, description: 'The regions and pools that an allowed drain would overload, or whose load would be unknown.'}

@@ -3006,7 +3006,7 @@ type DrainOutlook struct {
 	// Allowed The drain is allowed.
 	Allowed bool `json:"allowed"`
 
-	// NeedsForce It is not allowed only because its clients have no other working server, so `force` would do.
+	// NeedsForce It is not allowed only because its clients have no other working server, or its region is split from another, so `force` would do.
 	NeedsForce bool `json:"needsForce,omitempty,omitzero"`
 
 	// Problems All reasons that block the drain, including those other than rules.
@@ -4470,6 +4470,10 @@ type FleetServer struct {
 
 	// DryRun Check the change, but do not make it. Only a registration accepts this.
 	DryRun bool `json:"dryRun,omitempty,omitzero"`
+
+	// Force Drain the server even if its clients have no other working server, or its region is split from another. Only a drain uses it.
+	// The default is true, because a machine that shuts down cannot be held back. With false, such a drain is refused with the code `needs-force`.
+	Force *bool `json:"force,omitempty"`
 
 	// Machine An identity of the machine that survives its reboots and differs between copies of an image, such as the ID of a cloud instance. It has at most 128 letters, digits and characters of `._:-`.
 	// It decides whether an operator's drain of an earlier server applies to this one. Only a registration uses it, from feature level 20.
@@ -14488,7 +14492,7 @@ type ClientInterface interface {
 	// Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 	// Each problem names the `rule` and how to satisfy it.
 	// Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
-	// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
+	// working servers to none that work, and for a drain that starts now and sends clients out of a region that has the alarm `regions-split`.
 	// With `dryRun=true`, returns the same error or 200, and changes nothing.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -14503,7 +14507,7 @@ type ClientInterface interface {
 	// Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 	// Each problem names the `rule` and how to satisfy it.
 	// Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
-	// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
+	// working servers to none that work, and for a drain that starts now and sends clients out of a region that has the alarm `regions-split`.
 	// With `dryRun=true`, returns the same error or 200, and changes nothing.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -17836,7 +17840,7 @@ func (c *Client) ListControls(ctx context.Context, reqEditors ...RequestEditorFn
 // Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 // Each problem names the `rule` and how to satisfy it.
 // Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
-// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
+// working servers to none that work, and for a drain that starts now and sends clients out of a region that has the alarm `regions-split`.
 // With `dryRun=true`, returns the same error or 200, and changes nothing.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -17861,7 +17865,7 @@ func (c *Client) CreateControlWithBody(ctx context.Context, params *CreateContro
 // Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 // Each problem names the `rule` and how to satisfy it.
 // Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
-// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
+// working servers to none that work, and for a drain that starts now and sends clients out of a region that has the alarm `regions-split`.
 // With `dryRun=true`, returns the same error or 200, and changes nothing.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`

@@ -1734,7 +1734,7 @@ type ClientWithResponsesInterface interface {
 	// Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 	// Each problem names the `rule` and how to satisfy it.
 	// Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
-	// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
+	// working servers to none that work, and for a drain that starts now and sends clients out of a region that has the alarm `regions-split`.
 	// With `dryRun=true`, returns the same error or 200, and changes nothing.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -1749,7 +1749,7 @@ type ClientWithResponsesInterface interface {
 	// Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 	// Each problem names the `rule` and how to satisfy it.
 	// Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
-	// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
+	// working servers to none that work, and for a drain that starts now and sends clients out of a region that has the alarm `regions-split`.
 	// With `dryRun=true`, returns the same error or 200, and changes nothing.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -18243,7 +18243,7 @@ func (c *ClientWithResponses) ListControlsWithResponse(ctx context.Context, reqE
 // Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 // Each problem names the `rule` and how to satisfy it.
 // Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
-// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
+// working servers to none that work, and for a drain that starts now and sends clients out of a region that has the alarm `regions-split`.
 // With `dryRun=true`, returns the same error or 200, and changes nothing.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`
@@ -18264,7 +18264,7 @@ func (c *ClientWithResponses) CreateControlWithBodyWithResponse(ctx context.Cont
 // Returns `unsafe` if the control would drain all endpoints of a service or break a safety rule.
 // Each problem names the `rule` and how to satisfy it.
 // Without `force`, it also returns `unsafe`, with the code `needs-force`, for an immediate drain that would move clients from
-// working servers to none that work, and for a drain that starts to empty a pool in a region that has the alarm `regions-split`.
+// working servers to none that work, and for a drain that starts now and sends clients out of a region that has the alarm `regions-split`.
 // With `dryRun=true`, returns the same error or 200, and changes nothing.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -d '{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}' http://127.0.0.1:8080/api/v1/controls`

@@ -49,9 +49,10 @@ and --require-safe always wait, also for somebody to promote another primary. A 
 drain cannot be waited for.
 
 Without --force, an immediate drain is refused if clients would leave working servers for
-none that work, or if its region is split from another. Once made, a drain holds even if
-everything else is down. With --give-way, TARGET serves clients again whenever nothing else
-works for them; do not power it off then.
+none that work. Any drain that starts now, even a gradual or give-way one, is refused if they
+would leave a region that is split from another. Once made, a drain holds even if everything
+else is down. With --give-way, TARGET serves clients again whenever nothing else works for
+them; do not power it off then.
 
 Use --over or --steps to move clients gradually. --pause-when pauses the steps and
 --back-when rolls them back. Both take one of these conditions:

@@ -42,22 +42,34 @@ type departure struct {
 	text    string
 }
 
-// poolDepartures returns a departure from each pool in which the server registers.
-func (s *Sidecar) poolDepartures() (list []*departure) {
+// poolDepartures returns a departure from each pool in which the server registers. Without force, a drain is refused if the
+// clients have no other working server.
+func (s *Sidecar) poolDepartures(force bool) (list []*departure) {
 	for _, pool := range s.cfg.Pools {
 		server := api.FleetServer{Pool: pool, Name: s.id.Name}
-		drain := func(ctx context.Context) (api.FleetDrain, error) {
-			state, _, err := cmdutil.Decode[api.FleetDrain](cmdutil.ReadResponse(s.writes.DrainServer(ctx, server)))
-			return state, err
-		}
+		drain := func(ctx context.Context) (api.FleetDrain, error) { return s.drainInPool(ctx, server, force) }
 		list = append(list, &departure{name: policy.EndpointID(pool, server.Name), drain: drain, server: &server})
 	}
 	return list
 }
 
-// Leave takes the server out of its pools, and keeps a sidecar that is running from registering it again. progress gets
-// lines for a person.
-func (s *Sidecar) Leave(ctx context.Context, progress func(string)) (err error) {
+// drainInPool asks for the server's drain in one pool. The API forces it by default.
+func (s *Sidecar) drainInPool(ctx context.Context, server api.FleetServer, force bool) (api.FleetDrain, error) {
+	server.Force = nil
+	if !force {
+		server.Force = new(false)
+	}
+
+	state, _, err := cmdutil.Decode[api.FleetDrain](cmdutil.ReadResponse(s.writes.DrainServer(ctx, server)))
+	if !force && cmdutil.IsUnknownRequest(err) { // a node of the previous release knows neither the key nor the refusal
+		return s.drainInPool(ctx, server, true)
+	}
+	return state, err
+}
+
+// Leave takes the server out of its pools, and keeps a sidecar that is running from registering it again. With force, it
+// leaves even if its clients have no other working server, as at a shutdown. progress gets lines for a person.
+func (s *Sidecar) Leave(ctx context.Context, force bool, progress func(string)) (err error) {
 	if s.id, err = s.cfg.Identity(); err != nil {
 		return err
 	}
@@ -69,7 +81,7 @@ func (s *Sidecar) Leave(ctx context.Context, progress func(string)) (err error) 
 		return fmt.Errorf("cannot tell the running sidecar to stay out, so nothing was changed: %w; use sudo, or the sidecar's own --dir", err)
 	}
 
-	err = s.leave(ctx, s.poolDepartures(), progress)
+	err = s.leave(ctx, s.poolDepartures(force), progress)
 	if errors.Is(err, errNotDrained) {
 		_ = os.Remove(s.leftMarker()) // the server stays, so the sidecar must keep it registered
 	}

@@ -118,7 +118,7 @@ func (s *Sidecar) Run(ctx context.Context, stdin io.Reader, leave <-chan struct{
 	stopStaying()
 	registrar.Wait()
 
-	list := s.poolDepartures()
+	list := s.poolDepartures(true) // a shutdown cannot be called off
 	if s.mayReboot.Load() {
 		list = append(list, s.rebootDeparture())
 	}

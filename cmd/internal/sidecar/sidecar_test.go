@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -24,7 +25,7 @@ import (
 // A scriptedNode answers the sidecar's routes with fixed replies, by the last word of their paths.
 type scriptedNode struct {
 	mu      sync.Mutex
-	replies map[string]any // an api.Problem is a refusal
+	replies map[string]any // an api.Problem is a refusal; "unforced" is for a drain that declines force
 	calls   []string
 }
 
@@ -34,6 +35,10 @@ func (n *scriptedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 	route := path.Base(r.URL.Path)
 	n.calls = append(n.calls, route)
+
+	if body, _ := io.ReadAll(r.Body); n.replies["unforced"] != nil && strings.Contains(string(body), `"force":false`) {
+		route = "unforced"
+	}
 
 	w.Header().Set("Content-Type", "application/json")
 	if refusal, ok := n.replies[route].(api.Problem); ok {
@@ -80,7 +85,7 @@ func TestLeaveRemovesOnlyWhatIsDrained(t *testing.T) {
 			node, cfg := startNode(t, map[string]any{"drain": c.drain, "remove": c.remove})
 			cfg.LeaveTimeout = units.Duration(2 * time.Second)
 
-			err := newSidecar(t, cfg).Leave(t.Context(), func(string) {})
+			err := newSidecar(t, cfg).Leave(t.Context(), false, func(string) {})
 			if (err == nil) != (c.wantErr == "") || !strings.Contains(fmt.Sprint(err), c.wantErr) {
 				t.Errorf("error = %v, want %q", err, c.wantErr)
 			}
@@ -101,15 +106,50 @@ func TestLeaveDoubtsOneNodeThatLacksTheServer(t *testing.T) {
 
 	for range 10 { // it starts with either node
 		var lines []string
-		if err := newSidecar(t, cfg).Leave(t.Context(), func(text string) { lines = append(lines, text) }); err != nil || !strings.HasPrefix(lines[0], "removed ") {
+		if err := newSidecar(t, cfg).Leave(t.Context(), false, func(text string) { lines = append(lines, text) }); err != nil || !strings.HasPrefix(lines[0], "removed ") {
 			t.Fatalf("got %q, %v, want the server drained and removed", lines, err)
 		}
 	}
 }
 
+func TestOnlyAnUnforcedLeaveCanBeHeldBack(t *testing.T) {
+	needsForce := api.Problem{Status: 409, Kind: "unsafe", Code: message.NeedsForce, Detail: "use force"}
+	unknownKey := api.Problem{Status: 422, Kind: "invalid", Problems: []api.Mistake{{Message: `unknown key "force"`}}}
+	leave := func(force bool) func(*Sidecar) error {
+		return func(s *Sidecar) error { return s.Leave(t.Context(), force, func(string) {}) }
+	}
+	shutDown := func(s *Sidecar) error {
+		now := make(chan struct{})
+		close(now)
+		return s.Run(t.Context(), nil, now)
+	}
+
+	for _, c := range []struct {
+		name     string
+		unforced api.Problem
+		run      func(*Sidecar) error
+		stays    bool
+	}{
+		{"leave", needsForce, leave(false), true},
+		{"leave with force", needsForce, leave(true), false},
+		{"a shutdown", needsForce, shutDown, false},
+		{"leave through an old node", unknownKey, leave(false), false},
+	} {
+		node, cfg := startNode(t, map[string]any{"drain": api.FleetDrain{Left: true}, "unforced": c.unforced, "remove": api.FleetResult{}})
+		cfg.LeaveTimeout = units.Duration(2 * time.Second)
+		err := c.run(newSidecar(t, cfg))
+
+		node.mu.Lock()
+		if removed := slices.Contains(node.calls, "remove"); removed == c.stays || (err != nil) != c.stays {
+			t.Errorf("%s: error %v after the calls %q, want the server to stay: %v", c.name, err, node.calls, c.stays)
+		}
+		node.mu.Unlock()
+	}
+}
+
 func TestRefusedLeaveKeepsTheServerRegistered(t *testing.T) {
 	_, cfg := startNode(t, map[string]any{"drain": api.Problem{Status: 403, Kind: "forbidden"}, "register": api.FleetResult{Changed: true}})
-	if err := newSidecar(t, cfg).Leave(t.Context(), func(string) {}); err == nil {
+	if err := newSidecar(t, cfg).Leave(t.Context(), false, func(string) {}); err == nil {
 		t.Fatal("it has left")
 	}
 	if changed, err := newSidecar(t, cfg).registerUnlessLeft(t.Context()); !changed {
@@ -124,7 +164,7 @@ func TestRunningSidecarStaysOutAfterLeave(t *testing.T) {
 		t.Fatalf("it did not register: %v", err)
 	}
 
-	if err := newSidecar(t, cfg).Leave(t.Context(), func(string) {}); err != nil {
+	if err := newSidecar(t, cfg).Leave(t.Context(), false, func(string) {}); err != nil {
 		t.Fatal(err)
 	}
 	if changed, _ := running.registerUnlessLeft(t.Context()); changed {

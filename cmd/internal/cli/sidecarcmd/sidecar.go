@@ -123,6 +123,7 @@ func open(cmd *cobra.Command, g *cmdutil.GlobalFlags, log *slog.Logger) (sidecar
 
 // leaveCommand returns meridian sidecar leave.
 func leaveCommand(g *cmdutil.GlobalFlags) *cobra.Command {
+	var force bool
 	c := &cobra.Command{
 		Use:   "leave",
 		Short: "Drain this server, wait for its clients, and remove it from its pools",
@@ -130,7 +131,9 @@ func leaveCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 sidecar and the web server running meanwhile. The server registers again when the sidecar next
 starts, so for maintenance, use meridian drain instead.
 
-If the drain is refused, as for a service's last server, the server stays and this exits with 1.`,
+If the drain is refused, as for a service's last server, the server stays and this exits with 1.
+Without --force, it is also refused if the clients have no other working server, or would leave
+a region that is split from another. Use --force if the machine will stop in any case.`,
 		Example: "  sudo meridian sidecar leave",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -148,10 +151,11 @@ If the drain is refused, as for a service's last server, the server stays and th
 
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 			defer stop()
-			return s.Leave(ctx, func(text string) { fmt.Fprintln(cmd.OutOrStdout(), text) })
+			return s.Leave(ctx, force, func(text string) { fmt.Fprintln(cmd.OutOrStdout(), text) })
 		},
 	}
 
+	c.Flags().BoolVar(&force, "force", false, "leave even if the clients have no other working server, as at a shutdown")
 	c.Flags().Bool("dry-run", false, "name the pools, and change nothing")
 	return c
 }
