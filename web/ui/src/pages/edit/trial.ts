@@ -4,7 +4,7 @@ import { problemOf } from '../../api/problem'
 /** Why a change was not saved at once. */
 export type Objection = Pick<Schemas['Trial'], 'summary' | 'checks' | 'refusal'>
 
-// A mistyped further address would never be served, so the user is asked about it too.
+// A mistyped further address would never be served, so it stops the dialogs for servers too.
 const isFailedAddress = (c: Schemas['TrialCheck']) => c.result === 'failed' && c.check.includes('#')
 
 /** Whether some edits change what an existing endpoint answers with. That is served before its first probe. */
@@ -20,15 +20,14 @@ interface Outcome {
 
 /**
  * Has the nodes try the new and changed health checks of a batch. It objects if they refuse the change, and with
- * `eachServer` also if any server fails, as the commands that edit servers do.
+ * `eachServer` also if any server does not pass, as the commands that edit servers do.
  */
 export async function tryChecks(changes: Schemas['ChangeItem'][], eachServer = false): Promise<Outcome> {
   try {
     const params = { header: { 'X-Trial': eachServer ? 'full' : 'quick' } }
     const { body } = await write('post', '/changes/probe', { params, body: { changes } })
     const checks = body.checks.map((c) => ({ ...c, blocking: c.blocking || isFailedAddress(c) }))
-    const failed = checks.some((c) => c.blocking && c.result === 'failed')
-    if (body.refusal || (eachServer && failed)) return { objection: { ...body, checks } }
+    if (body.refusal || (eachServer && checks.some((c) => c.blocking))) return { objection: { ...body, checks } }
     return body.total > 0 ? { note: body.summary, warnings: body.warnings } : {}
   } catch (error) {
     return { warnings: [`the health checks could not be tried: ${problemOf(error).detail.replace(/\.$/, '')}`] }
