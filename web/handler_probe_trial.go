@@ -77,8 +77,8 @@ func (s *server) ProbeChanges(c *gin.Context, params api.ProbeChangesParams) {
 func (s *server) authorizeTrial(c *gin.Context, params api.ProbeChangesParams) (*trial, error) {
 	defer budgetOf(c).release()
 
-	if !slices.Contains([]string{"", "full", "quick"}, params.XTrial) {
-		return nil, apierr.Errorf(badRequest, "X-Trial must be full or quick, not %q", params.XTrial)
+	if !slices.Contains([]string{"", "full", "quick", "replacement"}, params.XTrial) {
+		return nil, apierr.Errorf(badRequest, "X-Trial must be full, quick or replacement, not %q", params.XTrial)
 	}
 
 	in, ch, err := s.readChanges(c, params.IfMatch, "")
@@ -95,7 +95,7 @@ func (s *server) authorizeTrial(c *gin.Context, params api.ProbeChangesParams) (
 		if err != nil {
 			return nil, document.Locate(in.data, "", in.relocateProblems(err, state))
 		}
-		return newTrial(state, next, params.XTrial == "quick", len(ch.Scopes) > 0), nil
+		return newTrial(state, next, params.XTrial, len(ch.Scopes) > 0), nil
 	}
 
 	t, err := plan(s.cfg.Node.State())
@@ -132,11 +132,14 @@ func (s *server) authorizeTrial(c *gin.Context, params api.ProbeChangesParams) (
 //
 // A quick trial begins with the checks that could refuse the change. Those can be stored ones that await a verdict, or two
 // changes in a row could each count on the servers that the other breaks. A caller with scopes may not probe all of those.
-func newTrial(state, next *policy.State, quick, scoped bool) *trial {
+//
+// kind is the value of X-Trial.
+func newTrial(state, next *policy.State, kind string, scoped bool) *trial {
+	quick := kind == "quick" || kind == "replacement"
 	t := &trial{state: state, next: next, quick: quick, triable: map[string]*trialCheck{}, further: map[string][]string{}}
-	known := map[uint64]bool{}
-	for _, c := range trialCandidates(state) {
-		known[c.Key] = true
+	known, present := map[uint64]*policy.Check{}, trialCandidates(state)
+	for i := range present {
+		known[present[i].Key] = &present[i]
 	}
 
 	takenOut, controls := map[string]bool{}, next.ActiveControls("")
@@ -159,7 +162,7 @@ func newTrial(state, next *policy.State, quick, scoped bool) *trial {
 			t.further[id] = append(t.further[id], check.ID)
 		}
 
-		stored := known[check.Key]
+		stored := verdictHolds(state, known[check.Key], &check)
 		if stored && (!quick || scoped || !awaitsVerdict(next, &check)) {
 			continue
 		}
@@ -194,18 +197,32 @@ func newTrial(state, next *policy.State, quick, scoped bool) *trial {
 		return cmp.Or(slices.Compare(order[a.Key], order[b.Key]), cmp.Compare(a.Key, b.Key)) // keys are hashes
 	})
 
-	t.stakes = findStakes(state, next, changed)
+	t.stakes = findStakes(state, next, changed, kind == "replacement")
 	if quick {
 		decisive := t.decisiveChecks()
 		for _, c := range decisive {
 			c.decisive = true
 		}
+		list = append(list, t.inheritedChecks()...)
 		list = append(decisive, slices.DeleteFunc(list, func(c *trialCheck) bool { return c.decisive })...)
 	}
 
 	t.total, t.checks = len(list), list[:min(len(list), maxTrialChecks)]
 	slices.SortFunc(t.checks, func(a, b *trialCheck) int { return strings.Compare(a.ID, b.ID) })
 	return t
+}
+
+// verdictHolds reports whether a verdict on a stored check would hold for another with the same key. A key leaves out
+// who probes, how long they wait, and how many must agree. was is nil if there is no such check.
+func verdictHolds(s *policy.State, was, is *policy.Check) bool {
+	if was == nil || was.Monitor.Vantages != is.Monitor.Vantages || was.Monitor.Quorum != is.Monitor.Quorum {
+		return false
+	}
+	if is.Monitor.Timeout > was.Monitor.Timeout { // that can only help
+		v, _ := s.Verdicts.Get(was.ID)
+		return v.Status != policy.Down
+	}
+	return is.Monitor.Timeout == was.Monitor.Timeout
 }
 
 // awaitsVerdict reports whether a stored check is not down, and has no verdict on its present settings.

@@ -452,8 +452,9 @@ paths:
         - name: X-Trial
           in: header
           description: >-
-            `full`, the default, or `quick`. A quick trial prefers the checks that could lead to a `refusal`, and limits their timeouts to 10 s.
+            `full`, the default, `quick` or `replacement`. A quick trial prefers the checks that could lead to a `refusal`, and limits their timeouts to 10 s.
             It limits those of the others to 2 s.
+            `replacement` is a quick trial that also judges the removal of servers, for a tool that has added their successors in an earlier request.
           schema: {type: string}
       requestBody:
         required: true

@@ -19,10 +19,19 @@ type stake struct {
 	name string
 	side *policy.Service // after the change
 	was  policy.Status   // up if it had a working server, down if all had failed, and unknown if it is new or unproven
+	had  []string        // its pools before the change
 }
 
-// findStakes returns the stakes of a change. changed holds the pools with new or changed checks.
-func findStakes(state, next *policy.State, changed map[string]bool) (list []stake) {
+// findStakes returns the stakes of a change. changed holds the pools with new or changed checks, and findStakes adds those
+// that combine their checks in another way. In a replacement, the loss of a server or a pool counts too.
+func findStakes(state, next *policy.State, changed map[string]bool, replacement bool) (list []stake) {
+	for name, o := range state.Pools.Refs {
+		if is := next.Pools.Ref(name); is != nil && !changed[name] {
+			recombined, shrunk := comparePools(&o.Spec, &is.Spec)
+			changed[name] = recombined || (replacement && shrunk)
+		}
+	}
+
 	former := map[dnszone.Name]*policy.Service{}
 	for _, o := range state.Services.Refs {
 		for _, name := range o.Spec.Owners() {
@@ -39,17 +48,18 @@ func findStakes(state, next *policy.State, changed map[string]bool) (list []stak
 		for side, inside := range o.Spec.Sides {
 			s := stake{name: id, side: withoutLastResort(side)}
 			var before *policy.Service
-			var had []string
 			if old != nil {
 				before = withoutLastResort(old.OutsideService())
 				if inside && old.Inside != nil {
 					before = withoutLastResort(old.InsideService())
 				}
-				had = slices.Collect(state.PoolsOf(before))
+				s.had = slices.Collect(state.PoolsOf(before))
 			}
 
-			isNew := func(pool string) bool { return changed[pool] || !slices.Contains(had, pool) }
-			if !slices.ContainsFunc(slices.Collect(next.PoolsOf(s.side)), isNew) {
+			has := slices.Collect(next.PoolsOf(s.side))
+			isNew := func(pool string) bool { return changed[pool] || !slices.Contains(s.had, pool) }
+			isDropped := func(pool string) bool { return replacement && !slices.Contains(has, pool) }
+			if !slices.ContainsFunc(has, isNew) && !slices.ContainsFunc(s.had, isDropped) {
 				continue
 			}
 
@@ -63,6 +73,28 @@ func findStakes(state, next *policy.State, changed map[string]bool) (list []stak
 		}
 	}
 	return list
+}
+
+// comparePools reports whether an endpoint of a pool comes to need other monitors or another number of them, and whether
+// one is removed.
+func comparePools(was, is *policy.Pool) (recombined, shrunk bool) {
+	staying := make(map[string]*policy.Endpoint, len(is.Endpoints))
+	for i := range is.Endpoints {
+		staying[is.Endpoints[i].Name] = &is.Endpoints[i]
+	}
+
+	for i := range was.Endpoints {
+		e := staying[was.Endpoints[i].Name]
+		if e == nil {
+			shrunk = true
+			continue
+		}
+
+		oldNames, oldNeed := was.MonitorsOf(&was.Endpoints[i]).Names()
+		names, need := is.MonitorsOf(e).Names()
+		recombined = recombined || need != oldNeed || !slices.Equal(names, oldNames)
+	}
+	return recombined, shrunk
 }
 
 // withoutLastResort returns a side of a service without its last resort, which clients get only in an outage.
@@ -188,6 +220,25 @@ func (t *trial) decisiveChecks() (list []*trialCheck) {
 	return list
 }
 
+// inheritedChecks returns the stored checks without a verdict in the pools that services gain. It may be that nobody may
+// probe those.
+func (t *trial) inheritedChecks() (list []*trialCheck) {
+	gained := map[string]bool{}
+	for _, s := range t.stakes {
+		for pool := range t.next.PoolsOf(s.side) {
+			gained[pool] = gained[pool] || !slices.Contains(s.had, pool)
+		}
+	}
+
+	for _, c := range t.triable {
+		if c.stored && gained[c.Pool()] {
+			list = append(list, c)
+		}
+	}
+	slices.SortFunc(list, func(a, b *trialCheck) int { return cmp.Compare(a.Key, b.Key) })
+	return list
+}
+
 // refusal returns why the results refuse the change, and the checks that prove it. It returns "" unless a working service
 // would have only failing servers, or a service would get a server that nobody may probe. A service that is down already
 // has nothing to lose, so its repair is never refused.
@@ -231,13 +282,12 @@ func (t *trial) refusal() (reason string, evidence []*trialCheck) {
 	return strings.Join(reasons, "; and "), evidence
 }
 
-// provenFailing reports whether the check would be down. For a server that is down already, it is enough that the trial
-// has timed out.
+// provenFailing reports whether the check would be down.
 func (c *trialCheck) provenFailing() bool {
-	return (c.Result == policy.TrialFailed && !c.Partial) || (c.down && c.TimedOut && c.Result != policy.TrialPassed)
+	return c.Result == policy.TrialFailed && !c.Partial
 }
 
-// forbiddenChecks returns the new and changed checks of a stake's servers that nobody may probe.
+// forbiddenChecks returns the checks that nobody may probe, of those that are changed or new to a stake.
 func (t *trial) forbiddenChecks(s stake) (list []*trialCheck) {
 	if !slices.ContainsFunc(t.checks, func(c *trialCheck) bool { return c.Forbidden }) {
 		return nil
@@ -246,7 +296,8 @@ func (t *trial) forbiddenChecks(s stake) (list []*trialCheck) {
 	for server := range usedServers(t.next, s.side) {
 		names, _ := server.pool.MonitorsOf(server.endpoint).Names()
 		for _, name := range names {
-			if c := t.triable[policy.CheckID(server.pool, server.endpoint, name)]; c != nil && c.Forbidden && !c.stored {
+			c := t.triable[policy.CheckID(server.pool, server.endpoint, name)]
+			if c != nil && c.Forbidden && (!c.stored || !slices.Contains(s.had, server.pool.Name)) {
 				list = append(list, c)
 			}
 		}

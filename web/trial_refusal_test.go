@@ -18,7 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// scriptedProber is a node whose trials send nothing. A check's result follows from its path and its address.
+// scriptedProber is a node whose trials send nothing. A check's result follows from its monitor and its address.
 type scriptedProber struct{ *webtest.Node }
 
 func (scriptedProber) TryChecks(_ context.Context, _ *policy.State, checks []policy.Check) (list []policy.TrialResult) {
@@ -29,8 +29,11 @@ func (scriptedProber) TryChecks(_ context.Context, _ *policy.State, checks []pol
 			r = policy.TrialResult{Result: policy.TrialUnknown, Forbidden: true}
 		case strings.HasSuffix(c.Host, ".77"):
 			r.Partial = true
-		case strings.HasSuffix(c.Host, ".88"):
+		case strings.HasSuffix(c.Host, ".88"), time.Duration(c.Monitor.Timeout) < 100*time.Millisecond:
 			r.TimedOut = true
+		case c.Host == "192.0.2.1" && c.Monitor.HTTP.Path == "/slow":
+			r.TimedOut = true
+		case c.Monitor.Vantages.Nearest == 1: // a firewall keeps that node out
 		case !strings.HasSuffix(c.Host, ".99") && c.Monitor.HTTP.Path != "/typo":
 			r.Result = policy.TrialPassed
 		}
@@ -45,6 +48,8 @@ func TestTrialRefusal(t *testing.T) {
 		typo    = "monitors: [{name: m, http: {path: /typo}}]\n"
 		broken  = "service app.example.com works now, but would have only servers that fail"
 		service = "services: [{name: %s.example.com, steer: {%s}}]\n"
+		twice   = "monitors: [{name: m, http: {path: /}}, {name: dead, http: {path: /typo}}]\n" +
+			"pools: [{name: main, monitors: {%s}, endpoints: [{name: e0, address: 192.0.2.1}]}]\n"
 	)
 	pool := func(name string, addresses ...string) string {
 		var endpoints []string
@@ -71,6 +76,7 @@ func TestTrialRefusal(t *testing.T) {
 		setup, down, drain string // down lists the pools whose servers have failed
 		earlier            string // a change that has no verdicts yet
 		change             string
+		replaces           bool // the change completes a replacement
 		refusal, warning   string
 	}{
 		"a mistyped path":                 {change: typo, refusal: broken},
@@ -93,6 +99,39 @@ func TestTrialRefusal(t *testing.T) {
 		"a private server":                {change: pools(pool("spare", "10.0.0.1")), refusal: "no node may probe 10.0.0.1"},
 		"a private server that is unused": {change: pools(pool("new", "10.0.0.1")), warning: "no result for 1"},
 		"a new, private service":          {change: pools(pool("new", "10.0.0.1")) + fmt.Sprintf(service, "new", "pool: new"), refusal: "probing.allow"},
+		"a mistyped timeout":              {change: "monitors: [{name: m, http: {path: /}, timeout: 10ms}]", refusal: broken},
+		"other vantages":                  {change: "monitors: [{name: m, http: {path: /}, vantages: {nearest: 1}}]", refusal: broken},
+		"another quorum":                  {setup: pools(pool("spare", "198.51.100.99")), change: "monitors: [{name: m, http: {path: /}, quorum: {agree: any}}]", warning: "fails at"},
+		"all monitors, and not any": {
+			setup: fmt.Sprintf(twice, "any: [m, dead]"), down: "spare", change: fmt.Sprintf(twice, "all: [m, dead]"), refusal: broken,
+		},
+		"a longer timeout that repairs a server": {
+			down: "main", change: "monitors: [{name: m, http: {path: /}, timeout: 8s}]\n" + pools(pool("spare", "198.51.100.99")), warning: "fails at",
+		},
+		"a repair that is slower than the trial": {
+			down: "main", warning: "no result for 1",
+			change: "monitors: [{name: m, http: {path: /slow}, interval: 1m, timeout: 20s}]\n" + pools(pool("spare", "198.51.100.99")),
+		},
+		"a deletion in a replacement": {
+			setup: pools(pool("main", "192.0.2.99", "192.0.2.1")), down: "spare", change: pools(pool("main", "192.0.2.99")), replaces: true, refusal: broken,
+		},
+		"a replacement that works": {
+			setup: pools(pool("main", "192.0.2.2", "192.0.2.1")), down: "spare", change: pools(pool("main", "192.0.2.2")), replaces: true,
+		},
+		"a pool that is dropped in a replacement": {
+			down: "spare", change: fmt.Sprintf(service, "app", "pool: spare"), replaces: true, refusal: broken,
+		},
+		"a switch to another service's private pool": {
+			earlier: pools(pool("other", "10.0.0.1")) + fmt.Sprintf(service, "a", "pool: other"),
+			change:  fmt.Sprintf(service, "app", "pool: other"), refusal: "no node may probe 10.0.0.1",
+		},
+		"another service's private pool as a standby": {
+			earlier: pools(pool("other", "10.0.0.1")) + fmt.Sprintf(service, "a", "pool: other"),
+			change:  fmt.Sprintf(service, "app", "failover: [{pool: main}, {pool: other}]"), refusal: "no node may probe 10.0.0.1",
+		},
+		"a private server that the service has already": {
+			earlier: pools(pool("spare", "10.0.0.1")), change: pools(pool("main", "192.0.2.2")), warning: "no result for 1",
+		},
 		"a further address that works": {
 			down: "spare", change: "pools: [{name: main, monitor: m, endpoints: [{name: e0, address: 192.0.2.99, addresses: [192.0.2.2]}]}]", warning: "fails at",
 		},
@@ -126,7 +165,7 @@ func TestTrialRefusal(t *testing.T) {
 
 			for _, check := range r.node.State().Checks() {
 				v := policy.Verdict{Check: check.ID, Revision: check.Revision, Status: policy.Up, Since: webtest.Start.Add(time.Second).UnixNano(), Ramp: 100}
-				if strings.Contains(c.down, check.Pool()) || strings.HasSuffix(check.Host, ".99") {
+				if strings.Contains(c.down, check.Pool()) || strings.HasSuffix(check.Host, ".99") || check.Monitor.Name == "dead" {
 					v.Status = policy.Down
 				}
 				r.node.RecordVerdicts(policy.VerdictChange{Verdict: v})
@@ -149,7 +188,11 @@ func TestTrialRefusal(t *testing.T) {
 			}
 
 			body := `{"changes":[{"config":{"merge":true,"document":` + string(text) + `}}]}`
-			got := decode[api.Trial](r.send("POST", "/changes/probe", body, "X-Trial", "quick").wantStatus(200))
+			kind := "quick"
+			if c.replaces {
+				kind = "replacement"
+			}
+			got := decode[api.Trial](r.send("POST", "/changes/probe", body, "X-Trial", kind).wantStatus(200))
 			has := func(text, want string) bool { return strings.Contains(text, want) && (text == "") == (want == "") }
 			if !has(got.Refusal, c.refusal) || !has(strings.Join(got.Warnings, "\n"), c.warning) || (got.Ok && c.refusal != "") {
 				t.Errorf("got %+v, want the refusal %q and the warning %q", got, c.refusal, c.warning)

@@ -11852,7 +11852,7 @@ type ProbeChangesParams struct {
 	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
 	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 
-	// XTrial `full`, the default, or `quick`. A quick trial prefers the checks that could lead to a `refusal`, and limits their timeouts to 10 s. It limits those of the others to 2 s.
+	// XTrial `full`, the default, `quick` or `replacement`. A quick trial prefers the checks that could lead to a `refusal`, and limits their timeouts to 10 s. It limits those of the others to 2 s. `replacement` is a quick trial that also judges the removal of servers, for a tool that has added their successors in an earlier request.
 	XTrial string `json:"X-Trial,omitempty,omitzero"`
 }
 
