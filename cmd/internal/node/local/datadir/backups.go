@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -33,7 +34,7 @@ const (
 
 var diskSpace = host.DiskSpace // tests replace it
 
-// BackupScheduler writes backups on a schedule, and after each change of the key or the passphrase.
+// BackupScheduler writes backups on a schedule, after each change of the key or the passphrase, and after a restore.
 // Nothing else in the node waits for it.
 type BackupScheduler struct {
 	Config        nodeconfig.Backup
@@ -53,12 +54,16 @@ type BackupScheduler struct {
 	inherited   backup.Header    // of an earlier process's latest backup, until checkInherited has seen it
 	lastAttempt time.Time
 	attempted   backup.Rotations // of the state at the last attempt
+
+	// Only Run's goroutine uses these.
+	restored bool   // there has been a restore since the latest backup
+	searched uint64 // the revision up to which restored is known
 }
 
 // Run writes backups, and keeps the generated passphrase file current, until ctx is done.
 func (s *BackupScheduler) Run(ctx context.Context) error {
-	s.loadNewest(time.Now())
 	next := time.Now().Add(backupCheckInterval) // gives a node that was off the time to catch up
+	var once sync.Once
 
 	step := func() {
 		state, now := s.State(), time.Now()
@@ -66,8 +71,10 @@ func (s *BackupScheduler) Run(ctx context.Context) error {
 			return
 		}
 
+		once.Do(func() { s.loadNewest(state.Cluster.ID, now) })
 		s.followPassphrase(state) // also without a schedule, because scripts may read the generated file
-		if s.Config.Scheduled() && (!now.Before(next) || s.outdated(state)) {
+		s.followRestores(state)
+		if s.Config.Scheduled() && (!now.Before(next) || s.restored || s.outdated(state)) {
 			next = now.Add(backupCheckInterval)
 			s.writeIfDue(now)
 		}
@@ -77,21 +84,10 @@ func (s *BackupScheduler) Run(ctx context.Context) error {
 	return timing.Every(ctx, followInterval, step)
 }
 
-// loadNewest notes the latest backup that an earlier process has written.
-func (s *BackupScheduler) loadNewest(now time.Time) {
+// loadNewest notes the latest backup of the cluster that an earlier process has written.
+func (s *BackupScheduler) loadNewest(cluster string, now time.Time) {
 	times, _ := s.listBackups(now) // the first attempt reports the error
-	if len(times) == 0 || times[len(times)-1].After(now) {
-		return
-	}
-
-	newest := times[len(times)-1]
-	f, err := os.Open(s.path(newest))
-	if err != nil {
-		return
-	}
-	defer f.Close()
-
-	h, _ := backup.ReadHeader(f) // a damaged file counts as older than any rotation
+	newest, h := s.findNewest(cluster, times, now)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -99,6 +95,51 @@ func (s *BackupScheduler) loadNewest(now time.Time) {
 	s.newest = newest
 	s.rotations = h.Rotations
 	s.inherited = h
+	s.searched = h.Revision
+}
+
+// findNewest returns the last of the times, up to now, that has a backup of the cluster, or zero values.
+func (s *BackupScheduler) findNewest(cluster string, times []time.Time, now time.Time) (time.Time, backup.Header) {
+	for _, at := range slices.Backward(times) {
+		if h, ok := s.readHeader(cluster, at); ok && !at.After(now) {
+			return at, h
+		}
+	}
+	return time.Time{}, backup.Header{}
+}
+
+// readHeader returns the header of the file for a time, and reports whether that is a backup of the cluster. The directory
+// may hold the last backups of a lost cluster whose nodes had the same names.
+func (s *BackupScheduler) readHeader(cluster string, at time.Time) (h backup.Header, ok bool) {
+	f, err := os.Open(s.path(at))
+	if err != nil {
+		return h, false
+	}
+	defer f.Close()
+
+	h, err = backup.ReadHeader(f)
+	return h, err == nil && h.Cluster == cluster
+}
+
+// followRestores notes whether the audit log has a restore that the latest backup lacks.
+func (s *BackupScheduler) followRestores(state *policy.State) {
+	if s.newest.IsZero() || state.Revision <= s.searched {
+		return
+	}
+
+	state.Audit.Descend(auditlog.Key(math.MaxUint64), func(_ string, r auditlog.Record) bool {
+		entry, err := r.Decode()
+		if err != nil || entry.Revision == 0 {
+			return true
+		}
+
+		later := entry.Revision > s.searched
+		if later && entry.Kind == change.KindOf(change.Restore{}) {
+			s.restored = true
+		}
+		return later
+	})
+	s.searched = state.Revision
 }
 
 // settled reports whether the key and the passphrase for a state's backups are known, and not about to change.
@@ -121,10 +162,11 @@ func (s *BackupScheduler) writeIfDue(now time.Time) {
 
 	s.attempted = rotations
 	s.followPassphrase(state)
+	s.followRestores(state)
 	s.checkInherited()
 
 	interval := time.Duration(s.Config.Every)
-	if s.outdated(state) {
+	if s.restored || s.outdated(state) {
 		interval = time.Second // the resolution of the file names
 	}
 
@@ -133,8 +175,8 @@ func (s *BackupScheduler) writeIfDue(now time.Time) {
 	if err == nil {
 		times, err = s.listBackups(now)
 	}
-	if n := len(times); err == nil && n > 0 && now.Sub(times[n-1]) < interval && !times[n-1].After(now) {
-		s.recordAttempt(times[n-1], now, nil)
+	if newest, _ := s.findNewest(state.Cluster.ID, times, now); err == nil && now.Sub(newest) < interval {
+		s.recordAttempt(newest, now, nil)
 		return
 	}
 	if err == nil {
@@ -150,9 +192,24 @@ func (s *BackupScheduler) writeIfDue(now time.Time) {
 	s.Log.Info("a backup was written", "file", s.path(now), "revision", state.Revision)
 	s.recordAttempt(now, now, nil)
 	s.recordSealing(rotations)
+	s.rotate(state.Cluster.ID, times)
+	s.restored, s.searched = false, state.Revision
+}
 
-	for i := 0; i <= len(times)-s.Config.Keep; i++ {
-		if err := os.Remove(s.path(times[i])); err != nil {
+// rotate deletes those of the cluster's earlier backups that a new one replaces.
+func (s *BackupScheduler) rotate(cluster string, earlier []time.Time) {
+	earlier = slices.DeleteFunc(earlier, func(at time.Time) bool {
+		_, ok := s.readHeader(cluster, at)
+		return !ok
+	})
+
+	surplus := earlier[:max(0, len(earlier)+1-s.Config.Keep)]
+	if s.restored { // whoever tries one backup after another must not lose them, so restores share one extra file
+		surplus = earlier[min(len(earlier), s.Config.Keep):]
+	}
+
+	for _, at := range surplus {
+		if err := os.Remove(s.path(at)); err != nil {
 			s.Log.Warn("an old backup could not be removed", "error", err)
 		}
 	}
@@ -163,7 +220,7 @@ func (s *BackupScheduler) path(at time.Time) string {
 	return filepath.Join(s.Config.Dir, s.Node+"-"+at.UTC().Format(fileTimeLayout)+fileSuffix)
 }
 
-// listBackups returns the times of this node's existing backups, oldest first. Backups that a wrong clock dated in the
+// listBackups returns the times of the backups with this node's name, oldest first. Those that a wrong clock dated in the
 // future sort first, so they neither delay the next backup nor outlive it.
 func (s *BackupScheduler) listBackups(now time.Time) (list []time.Time, err error) {
 	files, err := os.ReadDir(s.Config.Dir)

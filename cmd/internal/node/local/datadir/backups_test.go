@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/base/feature"
 	"github.com/meridian-gtm/meridian/policy/base/units"
 	"github.com/meridian-gtm/meridian/policy/model/auditlog"
+	"github.com/meridian-gtm/meridian/policy/writes/backup"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
@@ -160,4 +161,73 @@ func TestScheduledBackupsAreInTheNodesAuditLog(t *testing.T) {
 	if list, err := log.Acts(); err != nil || len(list) != 1 || list[0].Kind != auditlog.LocalBackup {
 		t.Errorf("the log has %+v (%v)", list, err)
 	}
+}
+
+// A lost cluster's backups on shared storage neither stand in for the new cluster's, nor are they deleted.
+func TestBackupsOfAnotherCluster(t *testing.T) {
+	b := newTestBackupScheduler(t, nodeconfig.Backup{Keep: 1})
+	synctest.Test(t, func(t *testing.T) {
+		runAnew(t, b, time.Minute)
+		b.State().Cluster.ID = "new"
+		if status := runAnew(t, b, time.Second).Status(); status.File != "" || status.Current {
+			t.Errorf("the new cluster reports %+v, want no backup", status)
+		}
+
+		runAnew(t, b, time.Minute)
+		b.writeIfDue(time.Now().Add(24 * time.Hour))
+	})
+
+	if got := strings.Join(backupFiles(t, b.Config.Dir), " "); got != "ns1-20000101T000010Z.backup ns1-20000102T000201Z.backup" {
+		t.Errorf("there are %s, want the lost cluster's backup and the new one's second", got)
+	}
+}
+
+// A restore is backed up at once, without displacing the backups that its operator may still want to try.
+func TestBackupsAfterRestore(t *testing.T) {
+	b := newTestBackupScheduler(t, nodeconfig.Backup{Keep: 1})
+	state := b.State()
+	state.Pools.Delete("web")
+	state.Services.Delete("www.example.com")
+	b.State = func() *policy.State { return state }
+
+	apply := func(body change.Body) {
+		next, out, err := change.Apply(state, state.Index+1, change.Change{Actor: "anna", Body: body})
+		if err != nil || out.Refused != nil {
+			t.Fatalf("applying %s: error %v, refusal %v; want neither", change.KindOf(body), err, out.Refused)
+		}
+		state = next
+	}
+	edit := change.PutObject{Config: policy.Config{Regions: []policy.Region{{Name: "sa"}}}}
+	restore, err := change.NewRestore(state, backup.Header{Feature: state.Feature})
+	nodetest.Must(t, err)
+
+	check := func(want string) {
+		t.Helper()
+		got := strings.NewReplacer("ns1-200001", "", "Z.backup", "").Replace(strings.Join(backupFiles(t, b.Config.Dir), " "))
+		if got != want {
+			t.Errorf("there are backups from %s, want %s", got, want)
+		}
+	}
+
+	synctest.Test(t, func(t *testing.T) {
+		runAnew(t, b, time.Minute)
+		apply(edit)
+		running := runAnew(t, b, time.Minute)
+		check("01T000010")
+
+		apply(restore)
+		running.writeIfDue(time.Now())
+		running.writeIfDue(time.Now().Add(time.Second))
+		check("01T000010 01T000200")
+
+		runAnew(t, b, time.Minute)
+		apply(edit)
+		apply(restore) // while the node is off
+		apply(edit)
+		running = runAnew(t, b, time.Minute)
+		check("01T000010 01T000300")
+
+		running.writeIfDue(time.Now().Add(24 * time.Hour))
+		check("02T000400")
+	})
 }
