@@ -9,22 +9,18 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// passphraseNotes names the nodes whose backups need another passphrase than the rest. Nodes that all have the same
-// hand-written one, as under Helm, differ only once the cluster's has been set.
+// passphraseNotes names the nodes whose backups the cluster's passphrase does not open.
 func passphraseNotes(s *policy.State, replies []rpc.Reply[rpc.StatusReply]) (notes []string) {
 	if s.Cluster.Rekey.Running() { // the IDs depend on the cluster key
 		return nil
 	}
 
-	shared := s.Cluster.Passphrase != nil
 	own := map[string][]string{} // nodes by the ID of their passphrase
 	var without []string
 
 	for _, r := range replies {
 		switch b := r.Value.Backups; {
 		case b == nil || r.Agent:
-		case b.Passphrase == policy.PassphraseCluster:
-			shared = true
 		case b.Passphrase == policy.PassphraseOwn:
 			own[r.Value.PassphraseID] = append(own[r.Value.PassphraseID], r.Node)
 		case b.Passphrase == policy.PassphraseNone:
@@ -33,12 +29,10 @@ func passphraseNotes(s *policy.State, replies []rpc.Reply[rpc.StatusReply]) (not
 	}
 
 	list := func(nodes []string) string { return strings.Join(slices.Sorted(slices.Values(nodes)), ", ") }
-	if shared || len(own) > 1 {
-		for _, nodes := range own {
-			notes = append(notes, fmt.Sprintf("the backup passphrase of %s is hand-written, and differs from the cluster's; keep a copy of it too, or see meridian cluster change-passphrase --help", list(nodes)))
-		}
+	for _, nodes := range own {
+		notes = append(notes, fmt.Sprintf("the backup passphrase of %s is hand-written, and differs from the cluster's; keep a copy of it too, or see meridian cluster change-passphrase --help", list(nodes)))
 	}
-	if len(without) > 0 && (shared || len(own) > 0) {
+	if len(without) > 0 {
 		notes = append(notes, fmt.Sprintf("the backups of %s have no passphrase, so only this cluster can decrypt them; upgrade those nodes", list(without)))
 	}
 

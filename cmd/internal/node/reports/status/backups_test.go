@@ -13,15 +13,13 @@ import (
 func TestPassphraseNotes(t *testing.T) {
 	for _, c := range []struct {
 		nodes string // each as KIND/ID
-		set   []byte
 		want  []string
 	}{
-		{"cluster cluster unknown", nil, nil},
-		{"none none", nil, nil},
-		{"own/a own/a", nil, nil},
-		{"own/a own/a", []byte{1}, []string{"of ns1, ns2 is"}},
-		{"own/a own/b", nil, []string{"of ns1 is", "of ns2 is"}},
-		{"cluster own/a none", nil, []string{"of ns2 is", "of ns3 have no"}},
+		{"cluster cluster unknown", nil},
+		{"none none", []string{"of ns1, ns2 have no"}},
+		{"own/a own/a", []string{"of ns1, ns2 is"}},
+		{"own/a own/b", []string{"of ns1 is", "of ns2 is"}},
+		{"cluster own/a none", []string{"of ns2 is", "of ns3 have no"}},
 	} {
 		replies := []rpc.Reply[rpc.StatusReply]{{}} // one is unreachable
 		for i, node := range strings.Fields(c.nodes) {
@@ -31,9 +29,7 @@ func TestPassphraseNotes(t *testing.T) {
 			replies = append(replies, rpc.Reply[rpc.StatusReply]{Node: fmt.Sprint("ns", i+1), Value: value})
 		}
 
-		s := policy.NewState()
-		s.Cluster.Passphrase = c.set
-		if got := passphraseNotes(s, replies); !slices.EqualFunc(got, c.want, strings.Contains) {
+		if got := passphraseNotes(policy.NewState(), replies); !slices.EqualFunc(got, c.want, strings.Contains) {
 			t.Errorf("%s: got %q, want notes with %q", c.nodes, got, c.want)
 		}
 	}
