@@ -179,7 +179,6 @@ func (d *demo) runNode(ctx context.Context, i int, opts node.Options) error {
 		Probing: node.Probing{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}},
 	}
 
-	cfg.Backup.PassphraseFile = filepath.Join(cfg.DataDir, node.PassphraseFile) // as after meridian init
 	if i > 0 {
 		cfg.Cluster.Join = []string{demoRegions[0].cluster}
 	}
@@ -243,6 +242,11 @@ func (d *demo) configure(ctx context.Context) error {
 
 	marker := filepath.Join(d.dir, "prepared")
 	if _, err := os.Stat(marker); errors.Is(err, os.ErrNotExist) {
+		show := "http://" + demoRegions[0].api + "/api/v1/backup/passphrase" // or the status would advise keeping it
+		if err := retry(ctx, func() error { return d.request(ctx, http.MethodPost, show, token, "", nil, nil) }); err != nil {
+			return err
+		}
+
 		for _, put := range []struct {
 			path, media string
 			body        []byte

@@ -2,8 +2,11 @@ package setup
 
 import (
 	"context"
+	"os"
 	"path/filepath"
 	"time"
+
+	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/cmd/internal/node"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -15,15 +18,21 @@ func (s settings) BackupDir() string { return filepath.Join(s.DataDir, "backups"
 // PassphraseFile returns the path of the node's copy of the backup passphrase.
 func (s settings) PassphraseFile() string { return filepath.Join(s.DataDir, node.PassphraseFile) }
 
-// fetchPassphrase returns the cluster's backup passphrase, which then counts as shown.
-func fetchPassphrase(ctx context.Context, cfg *node.Config) (string, error) {
+// fetchPassphrase fetches the new cluster's backup passphrase, which then counts as shown. It does so only on a terminal,
+// because a script's output is discarded, or ends up in a log.
+func (m *machine) fetchPassphrase(ctx context.Context, cfg *node.Config) error {
+	if m.terminal() == nil || !term.IsTerminal(int(os.Stderr.Fd())) {
+		return nil
+	}
+
 	conn, err := adminClient(cfg)
 	if err != nil {
-		return "", err
+		return err
 	}
 
 	shown, err := decode[api.Passphrase](conn.ShowPassphrase(ctx, &api.ShowPassphraseParams{XReason: "meridian init"}))
-	return shown.Passphrase, err
+	m.passphrase = shown.Passphrase
+	return err
 }
 
 // describeBackups tells the owner of a new node what to keep elsewhere.
@@ -35,8 +44,14 @@ func (m *machine) describeBackups() {
 		}
 		m.say("Backups go to %s %s. Copy them off the nodes regularly.", b.Dir, when)
 	}
+}
 
-	if m.passphrase != "" {
-		m.say("If all nodes are lost, you need the backup passphrase. Store it now, apart from the backups:\n\n  %s\n", m.passphrase)
+// describePassphrase shows the owner of a new cluster its backup passphrase, or says how to get it.
+func (m *machine) describePassphrase() {
+	const need = "If all nodes are lost, you need the backup passphrase."
+	if m.passphrase == "" {
+		m.say("%s Store the output of meridian cluster show-passphrase apart from the backups.", need)
+		return
 	}
+	m.say("%s Store it now, apart from the backups:\n\n  %s\n", need, m.passphrase)
 }

@@ -25,9 +25,9 @@ func InitCommand() *cobra.Command {
 		Long: `Create a cluster. Run this on one machine, and then meridian join on two others.
 
 It writes node.yaml, starts the node, saves a context so that your other commands need no
-token, and shows the backup passphrase. It prints a join token, which lasts an hour, and
-nothing else on standard output. A later run, on any node, creates another only with
---join-token, or on a terminal if it changes no setting.`,
+token, and on a terminal shows the backup passphrase. It prints a join token, which lasts an
+hour, and nothing else on standard output. A later run, on any node, creates another only
+with --join-token, or on a terminal if it changes no setting.`,
 		Example: `  sudo meridian init --region us-east
   sudo meridian init --region us-east --public-address 192.0.2.53 --allow 10.0.0.0/8
   sudo meridian init --join-token   # later, on any node, for another join token
@@ -90,6 +90,8 @@ func initCluster(m *machine) error {
 		return err
 	}
 
+	m.describePassphrase()
+
 	admin, err := node.AdminToken(m.cfg.DataDir)
 	if err != nil {
 		return err
@@ -143,7 +145,7 @@ func bootstrap(ctx context.Context, m *machine, cfg node.Config) (token joinToke
 		return err
 	})
 	if err == nil {
-		m.passphrase, err = fetchPassphrase(ctx, &cfg)
+		err = m.fetchPassphrase(ctx, &cfg)
 	}
 
 	stop()

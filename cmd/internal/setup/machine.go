@@ -38,7 +38,7 @@ type machine struct {
 	cfg     *node.Config
 	rewrite bool // the file must be written
 
-	passphrase string // of the backups of the cluster that this run has created
+	passphrase string // of the backups of the cluster that this run has created, if it is to be shown
 }
 
 // isMember reports whether the machine was a node before this run.

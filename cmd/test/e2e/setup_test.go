@@ -1,9 +1,11 @@
 package e2e
 
 import (
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -76,12 +78,13 @@ func TestInitAndJoin(t *testing.T) {
 	ns1.expect("echo 'regions: [{name: us}]' | meridian apply -f - --prune --yes 2>&1", "safety-rule/keep-names stays")
 	ns1.expect("meridian token list | grep join-", " node ")
 	ns1.expect(`meridian init $NEW >again && test ! -s again && test "$(meridian token list | grep -c join-)" = 1`, "init --join-token")
+	ns1.expect("meridian status --verbose; true", "meridian cluster show-passphrase")
 	ns1.expect("meridian context show", " local\n")
 
 	ns2.expect("! echo mer_unknown | meridian join $NEW --peer "+ns1.cluster+" && test ! -e node.yaml", "does not accept")
 	ns2.expect("! meridian join $NEW --public-address "+harness.LoopbackHost()+" <"+token, "cannot connect to this one\n")
 	ns1.expect("meridian init $NEW", "has 1 node")
-	ns2.expect("meridian init $NEW && rm -r data node.yaml", "you need the backup passphrase") // by mistake
+	ns2.expect("meridian init $NEW && rm -r data node.yaml", "meridian cluster show-passphrase") // by mistake
 	ns2.expect("meridian join $NEW <"+token+" && cat node.yaml", `allow: ["10.0.0.0/8"]`)
 	ns1.expect("meridian token create before-ns2-runs --role viewer", "mer_")
 	ns2.serve()
@@ -124,4 +127,34 @@ func TestInitAndJoin(t *testing.T) {
 
 	// On loopback, a node does not listen for its old cluster. TestPackages covers that safeguard.
 	ns1.expect("meridian init $NEW --yes", "context local-2")
+}
+
+func TestInitShowsPassphraseOnlyOnTerminal(t *testing.T) {
+	tier.NotQuick(t)
+	t.Parallel()
+	for name, c := range map[string]struct {
+		init  string
+		shown bool
+	}{
+		"terminal":  {`script -qec "meridian init $NEW" log`, true},
+		"script":    {`meridian init $NEW >log 2>&1`, false},
+		"discarded": {`script -qec "meridian init $NEW 2>/dev/null" log`, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if _, err := exec.LookPath("script"); err != nil || runtime.GOOS != "linux" {
+				t.Skip("it needs util-linux's script for a terminal")
+			}
+
+			h := newSetupHost(t, "ns1")
+			h.expect(c.init, "")
+			h.serve()
+			h.expect("meridian init $NEW", "is ready")
+			status, _ := h.shell("meridian status --verbose").CombinedOutput() // the exit code is about the services
+			if strings.Contains(string(status), "show-passphrase") == c.shown {
+				t.Errorf("want advice about the passphrase: %t, in:\n%s", !c.shown, status)
+			}
+
+			h.expect(`meridian cluster show-passphrase >kept && if grep -Ff kept log; then echo shown=true; else echo shown=false; fi`, fmt.Sprint("shown=", c.shown))
+		})
+	}
 }

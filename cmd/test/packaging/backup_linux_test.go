@@ -227,8 +227,8 @@ func installWithInit(t *testing.T) installation {
 
 	ns1, token := setUp("init", "ns1", "")
 	installedOn(ns1).await(t, "cluster status -o json", `"role": "leader"`, 1)
-	if status, _ := installedOn(ns1).command("status --verbose").CombinedOutput(); strings.Contains(string(status), "passphrase") {
-		t.Errorf("the status advises showing the passphrase, which init has shown:\n%s", status)
+	if status, _ := installedOn(ns1).command("status --verbose").CombinedOutput(); !strings.Contains(string(status), "show-passphrase") {
+		t.Errorf("the status does not advise showing the passphrase, which a script's init leaves out:\n%s", status)
 	}
 
 	ns2, _ := setUp("join", "ns2", token)

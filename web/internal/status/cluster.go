@@ -171,16 +171,8 @@ func adviseOnLostEdges(p *problem, c policy.ClusterStatus) {
 }
 
 // passphraseAdvice advises copying the cluster's backup passphrase, until somebody has seen or chosen it.
-func passphraseAdvice(c policy.ClusterStatus, s *policy.State) []problem {
+func passphraseAdvice(s *policy.State) []problem {
 	if s.Feature < feature.ClusterPassphrase || s.Cluster.PassphraseShown || s.Cluster.Passphrase != nil {
-		return nil
-	}
-
-	// The init of 0.9.0 recorded nothing, but wrote the passphrase to a file, and had its owner copy that.
-	hasFile := func(m policy.MemberStatus) bool {
-		return m.Backups != nil && m.Backups.PassphraseFile != "" && m.Backups.Passphrase == policy.PassphraseCluster
-	}
-	if s.Cluster.Rekey == nil && slices.ContainsFunc(c.Members, hasFile) {
 		return nil
 	}
 

@@ -10,23 +10,17 @@ import (
 )
 
 func TestPassphraseAdvice(t *testing.T) {
-	rekeyed := &policy.Rekey{Generation: 1, Step: policy.RekeyDone}
 	for name, c := range map[string]struct {
-		cluster    policy.Cluster
-		kind, file string
-		want       bool
+		cluster policy.Cluster
+		want    bool
 	}{
-		"not shown":             {kind: policy.PassphraseCluster, want: true},
-		"shown":                 {cluster: policy.Cluster{PassphraseShown: true}},
-		"chosen":                {cluster: policy.Cluster{Passphrase: []byte{1}}},
-		"in the file of init":   {kind: policy.PassphraseCluster, file: "backup.passphrase"},
-		"another one in a file": {kind: policy.PassphraseOwn, file: "mine", want: true},
-		"replaced in that file": {cluster: policy.Cluster{Rekey: rekeyed}, kind: policy.PassphraseCluster, file: "backup.passphrase", want: true},
+		"not shown": {want: true},
+		"shown":     {cluster: policy.Cluster{PassphraseShown: true}},
+		"chosen":    {cluster: policy.Cluster{Passphrase: []byte{1}}},
 	} {
 		s := policy.NewState()
 		s.Feature, s.Cluster = feature.Latest, c.cluster
-		members := []policy.MemberStatus{{}, {Backups: &policy.BackupStatus{Passphrase: c.kind, PassphraseFile: c.file}}}
-		if got := passphraseAdvice(policy.ClusterStatus{Members: members}, s); (got != nil) != c.want {
+		if got := passphraseAdvice(s); (got != nil) != c.want {
 			t.Errorf("%s: got %+v, want advice: %t", name, got, c.want)
 		}
 	}

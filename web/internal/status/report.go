@@ -152,7 +152,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 		problems = append(problems, awaitReceivers()...)
 	}
 	problems = slices.Concat(problems, nameserverProblems(from.State), scheduleProblems(from.State), tokenAdvice(from), auditAdvice(from), keepNamesAdvice(from.State))
-	problems = append(problems, passphraseAdvice(cluster, from.State)...)
+	problems = append(problems, passphraseAdvice(from.State)...)
 	problems = append(problems, joinTokenAdvice(cluster, from)...)
 	problems = append(problems, voterAdvice(cluster)...)
 
