@@ -23,7 +23,7 @@ var errRetiredPassphrase = apierr.Errorf(apierr.Invalid, "the cluster has replac
 // own log is the fallback for the audit entry.
 func (s *server) ShowPassphrase(c *gin.Context) {
 	state := s.cfg.Node.State()
-	current, _, err := s.cfg.Node.Passphrases(state)
+	current, _, err := s.cfg.Node.Passphrases(state) // without it, nothing counts as shown
 	var note change.Change
 	if err == nil {
 		note, err = s.newChange(c, "", "", nil)
@@ -31,6 +31,9 @@ func (s *server) ShowPassphrase(c *gin.Context) {
 	if err == nil {
 		note.Body = change.ShowPassphrase{OldKeys: len(state.Cluster.OldKeys)}
 		err = s.auditRead(c, note, auditlog.LocalPassphrase)
+	}
+	if err == nil {
+		current, _, err = s.cfg.Node.Passphrases(s.cfg.Node.State()) // a node that was behind has caught up with that entry
 	}
 	if err != nil {
 		s.writeError(c, err)

@@ -120,6 +120,26 @@ func TestShowPassphrase(t *testing.T) {
 	}
 }
 
+// laggingKeys learns of a new passphrase with its next write.
+type laggingKeys struct {
+	*webtest.Node
+	index uint64 // of the last state with oldPassphrase
+}
+
+func (n laggingKeys) Passphrases(s *policy.State) (string, []string, error) {
+	if s.Index <= n.index {
+		return oldPassphrase, nil, nil
+	}
+	return newPassphrase, []string{oldPassphrase}, nil
+}
+
+func TestShowPassphraseOnLaggingNode(t *testing.T) {
+	r := newLoadedRig(t)
+	r.served = laggingKeys{r.node, r.node.State().Index}
+	r.serve()
+	r.call("POST", "/backup/passphrase", "").wantStatus(200).mentions(newPassphrase)
+}
+
 func TestRestoreRefusesToLoseKeys(t *testing.T) {
 	for want, create := range map[string][3]string{
 		"the DNSSEC keys of example.com":    {"PUT", "/zones/example.com/dnssec", `{"name":"example.com"}`},
