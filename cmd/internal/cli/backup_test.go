@@ -27,6 +27,7 @@ func TestBackupAndRestore(t *testing.T) {
 		return out
 	}
 	want(0, "meridian cluster show-passphrase", "backup", file)
+	want(0, "meridian cluster show-passphrase", "backup", "-")
 	want(0, webtest.Passphrase+"\n", "cluster", "show-passphrase")
 	if list, err := os.ReadDir(dir); err != nil || len(list) != 1 {
 		t.Errorf("there are %v, %v", list, err)
@@ -92,6 +93,36 @@ func TestBackupAndRestore(t *testing.T) {
 	}
 	addr += "/api/v1/" // the form that the API documentation shows
 	want(0, "Wrote", "backup", file)
+}
+
+func TestUndoOfRestoreWithPassphraseInEnvironment(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	t.Chdir(t.TempDir())
+	addr := apiServer(t, loadedNode(t)).URL
+	want := func(code int, text, line string) string {
+		t.Helper()
+		out, got := runArgs(t, addr, strings.Fields(line)...)
+		if got != code || !strings.Contains(out, text) {
+			t.Fatalf("meridian %s: exit code %d\n%s\nwant %d and %q", line, got, out, code, text)
+		}
+		return out
+	}
+
+	const own = "correct horse battery"
+	if err := os.WriteFile("own", []byte(own), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	want(0, "Wrote", "backup plain.backup")
+	t.Setenv("MERIDIAN_PASSPHRASE", own)
+	want(0, "Wrote", "backup own.backup")
+	want(0, "- service/", "delete service/www.example.com --yes")
+	_, undo, _ := strings.Cut(want(0, "Restored", "restore own.backup"), "Undo: meridian ")
+	want(0, "- service/www.example.com", undo+" --yes")
+
+	// A test of a wrong passphrase still fails.
+	want(1, "wrong passphrase", undo+" --dry-run --passphrase-file own")
+	want(1, "wrong passphrase", "restore plain.backup --dry-run")
 }
 
 // A node of 0.9.0 seals a plain backup with its cluster's key, and only warns of the keys that a restore loses.

@@ -17,8 +17,8 @@ import (
 // backupPage is the page in docs/ whose commands TestE2EBackup runs.
 const backupPage = "operate/backup.md"
 
-// runDocSection runs the commands under a heading of a page. It fails the test if there are none.
-func runDocSection(c *harness.Cluster, page, heading, dir string) {
+// docSection returns the commands under a heading of a page. It fails the test if there are none.
+func docSection(c *harness.Cluster, page, heading string) []harness.DocCommand {
 	c.T.Helper()
 	text := harness.DocFiles(c.T)[filepath.Join(harness.Root, "docs", page)]
 	_, text, _ = strings.Cut(text, "\n## "+heading+"\n")
@@ -28,8 +28,13 @@ func runDocSection(c *harness.Cluster, page, heading, dir string) {
 	if len(commands) == 0 {
 		c.T.Fatalf("%s has no commands under %q", page, heading)
 	}
+	return commands
+}
 
-	for _, d := range commands {
+// runDocSection runs the commands under a heading of a page.
+func runDocSection(c *harness.Cluster, page, heading, dir string) {
+	c.T.Helper()
+	for _, d := range docSection(c, page, heading) {
 		if err := d.Run(c, dir); err != nil {
 			c.T.Errorf("%s, %s: the documented command failed:\n$ %s\n%v", page, heading, d.Command, err)
 		}
@@ -89,6 +94,7 @@ func TestE2EBackup(t *testing.T) {
 	n.Start(0)
 	harness.Eventually(t, 30*time.Second, "a new cluster", func() error { return n.CheckVoters(1) })
 	runDocSection(n, backupPage, "When every node is lost", dir)
+	checkPassphraseIsKept(n, dir)
 	n.Start(1)
 	n.Start(2)
 	harness.Eventually(t, 60*time.Second, "every node of the new cluster answers", func() error {
@@ -105,15 +111,30 @@ func TestE2EBackup(t *testing.T) {
 	})
 	harness.Eventually(t, 30*time.Second, "a backup by schedule", func() error {
 		files, err := filepath.Glob(filepath.Join(dir, "nightly", n.Nodes[0].Name+"-*.backup"))
-		if err != nil || len(files) != 1 {
+		if err != nil || len(files) == 0 {
 			return fmt.Errorf("there are %v, %w", files, err)
 		}
-		out, err := n.RunCLI(0, "restore", files[0], "--dry-run")
-		if err != nil {
-			t.Fatalf("meridian restore --dry-run of the scheduled backup: %v\n%s", err, out)
+
+		// One from before the restore is empty, and would be refused as a mass deletion.
+		out, err := n.RunCLI(0, "restore", files[len(files)-1], "--dry-run")
+		if err != nil || strings.Contains(out, "- service/") {
+			return fmt.Errorf("meridian restore --dry-run of the newest: %v\n%s", err, out)
 		}
 		return nil
 	})
+}
+
+// checkPassphraseIsKept checks that the page's command for saving a passphrase spares the one that is already in dir.
+func checkPassphraseIsKept(c *harness.Cluster, dir string) {
+	c.T.Helper()
+	file := filepath.Join(dir, "passphrase")
+	before, err := os.ReadFile(file)
+	c.Must(err)
+
+	_ = docSection(c, backupPage, "Keep the passphrase")[0].Run(c, dir) // it may fail, or choose another name
+	if after, err := os.ReadFile(file); err != nil || string(after) != string(before) {
+		c.T.Errorf("the documented command has replaced the lost cluster's passphrase (%v)", err)
+	}
 }
 
 // enableScheduledBackups adds the page's backup setting to node i's configuration, with its directory moved into dir.

@@ -22,6 +22,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// passphraseReminder follows a backup that has the cluster's passphrase.
+const passphraseReminder = "To restore it after the loss of all nodes, you need the passphrase from: meridian cluster show-passphrase"
+
 func backupCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 	var p cmdutil.PassphraseSource
 	var history bool
@@ -58,7 +61,12 @@ Every voter also takes a backup each day, in its data directory.`,
 				if cmdutil.IsTerminal(cmd.OutOrStdout()) {
 					return errors.New("cannot write a backup to a terminal: give a file name or redirect standard output")
 				}
-				return downloadBackup(cmd.Context(), conn, cmd.ErrOrStderr(), params, checkPortable, cmdutil.UnescapedWriter(cmd.OutOrStdout()))
+
+				err := downloadBackup(cmd.Context(), conn, cmd.ErrOrStderr(), params, checkPortable, cmdutil.UnescapedWriter(cmd.OutOrStdout()))
+				if err == nil && params.XPassphrase == "" {
+					fmt.Fprintln(cmd.ErrOrStderr(), passphraseReminder)
+				}
+				return err
 			}
 
 			h, numBytes, err := backupToFile(cmd, conn, params, checkPortable, args[0])
@@ -73,7 +81,7 @@ Every voter also takes a backup each day, in its data directory.`,
 
 			fmt.Fprintf(out, "Wrote %s: %s in %s, %s, %s; %s.\n", args[0], cmdutil.CountText(h.Records, "record"), cmdutil.CountText(h.Zones, "zone"), cmdutil.CountText(h.Services, "service"), cmdutil.CountText(h.Secrets, "secret"), formatSize(numBytes))
 			if h.ClusterPassphrase {
-				fmt.Fprintln(out, "To restore it after the loss of all nodes, you need the passphrase from: meridian cluster show-passphrase")
+				fmt.Fprintln(out, passphraseReminder)
 			}
 			return nil
 		},

@@ -40,14 +40,13 @@ func acceptAny(backup.Header) error { return nil }
 // keys, and does not try a passphrase with a byte-order mark.
 func (r *restoreJob) preview(cmd *cobra.Command, conn *cmdutil.Connection) (plan api.ConfigResult, response *cmdutil.Response, err error) {
 	send := func() { plan, response, err = r.send(cmd, conn, &api.RestoreParams{DryRun: true}) }
-	refusedWith := func(text string) bool { return err != nil && strings.Contains(err.Error(), text) }
 
 	send()
-	if refusedWith(`unknown parameter "withoutKeys"`) {
+	if err != nil && strings.Contains(err.Error(), `unknown parameter "withoutKeys"`) {
 		r.oldNode = true
 		send()
 	}
-	if refusedWith("wrong passphrase") {
+	if isWrongPassphrase(err) {
 		r.passphraseText = backup.ByteOrderMark + r.passphraseText
 		send()
 	}

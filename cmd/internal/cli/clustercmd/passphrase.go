@@ -31,10 +31,10 @@ func clusterShowPassphraseCommand(g *cmdutil.GlobalFlags) *cobra.Command {
 		Short: "Print the backup passphrase",
 		Long: `Print the passphrase of every backup that has none of its own. You need it to restore one
 after the loss of all nodes, so keep a copy away from the nodes and the backups. A rekey
-replaces it.
+replaces it. Keep earlier ones too, for the backups that they open.
 
 Requires the admin role, and is audited. It needs no leader.`,
-		Example: "  (umask 077; meridian cluster show-passphrase > passphrase)",
+		Example: "  (umask 077; set -C; meridian cluster show-passphrase > passphrase)",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			conn, err := g.Connect()

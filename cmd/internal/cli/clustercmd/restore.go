@@ -21,6 +21,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// undoPrefix starts the name of a backup that undoes a restore.
+const undoPrefix = "before-restore-"
+
 // restoreJob holds the flags and the open backup file of one restore command.
 type restoreJob struct {
 	access, controls, force, yes bool
@@ -165,7 +168,21 @@ func (r *restoreJob) plan(cmd *cobra.Command, conn *cmdutil.Connection) (api.Con
 			return api.ConfigResult{}, nil, err
 		}
 	}
-	return r.preview(cmd, conn)
+
+	plan, response, err := r.preview(cmd, conn)
+
+	// An undo has the cluster's passphrase, while the environment may still hold that of the restore which it undoes.
+	isUndo := r.header.ClusterPassphrase && strings.HasPrefix(filepath.Base(r.file.Name()), undoPrefix)
+	if isUndo && isWrongPassphrase(err) && !cmd.Flags().Changed("passphrase-file") && !r.withoutKeys {
+		r.passphraseText = ""
+		return r.preview(cmd, conn)
+	}
+	return plan, response, err
+}
+
+// isWrongPassphrase reports whether a node has refused a restore because of the passphrase that it was given.
+func isWrongPassphrase(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "wrong passphrase")
 }
 
 // send uploads the backup to restore it, or to preview the restore if params.DryRun is set.
@@ -310,7 +327,7 @@ func (r *restoreJob) backUpCurrentState(cmd *cobra.Command, conn *cmdutil.Connec
 	if err != nil || len(plan.Changes) == 0 {
 		return "", false, false
 	}
-	file = filepath.Join(dir, fmt.Sprintf("before-restore-r%d.backup", plan.Revision))
+	file = filepath.Join(dir, fmt.Sprintf("%sr%d.backup", undoPrefix, plan.Revision))
 	h, _, err := backupToFile(cmd, conn, &api.CreateBackupParams{}, acceptAny, file)
 	return file, err == nil, err == nil && h.Zones+h.Services == 0
 }
