@@ -1,6 +1,7 @@
 package released
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -61,6 +62,10 @@ func (v view) compare(t *testing.T, what string, got, want []byte, from source) 
 		fields = slices.DeleteFunc(fields, func(key string) bool { return key == "id" && v.path == "/controls" })
 	}
 
+	if from == fromBackup && v.path == "/config" && !bytes.Contains(want, []byte(`"maxRemoved"`)) {
+		got = withoutKeepNames(t, got)
+	}
+
 	gotLines, wantLines := storedLines(t, got, fields), storedLines(t, want, fields)
 	if v.path == "/incidents" { // an open one can merge with others
 		wantLines = slices.DeleteFunc(wantLines, func(line string) bool { return !strings.Contains(line, "/ended=") })
@@ -69,6 +74,23 @@ func (v view) compare(t *testing.T, what string, got, want []byte, from source) 
 		gotLines = slices.DeleteFunc(gotLines, func(line string) bool { return !slices.Contains(wantLines, line) })
 	}
 	compareLines(t, what, gotLines, wantLines)
+}
+
+// withoutKeepNames returns a configuration without the rule against mass deletions, which a new cluster must keep if a
+// backup has none.
+func withoutKeepNames(t *testing.T, document []byte) []byte {
+	t.Helper()
+	config := decode[map[string]any](t, document)
+	rules, _ := config["safetyRules"].([]any)
+	i := slices.IndexFunc(rules, func(rule any) bool { return rule.(map[string]any)["name"] == "keep-names" })
+	if i < 0 {
+		t.Fatal("the restore has deleted the rule keep-names")
+	}
+
+	config["safetyRules"] = slices.Delete(rules, i, i+1)
+	document, err := json.Marshal(config)
+	must(t, err)
+	return document
 }
 
 // compareLines reports the lines that only one of two lists has.
