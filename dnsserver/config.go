@@ -90,7 +90,7 @@ type ChaosConfig struct {
 	// Version answers the CH-class queries `version.bind` and `version.server` (RFC 4892), in up to 64 bytes. Without
 	// it, they get REFUSED.
 	Version string `json:"version,omitempty"`
-	// ID answers `id.server` and `hostname.bind` in the same way.
+	// ID answers `id.server` and `hostname.bind` in the same way, in up to 64 bytes.
 	ID string `json:"id,omitempty"`
 }
 

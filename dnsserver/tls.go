@@ -19,11 +19,11 @@ import (
 type TLSConfig struct {
 	// Listen lists the addresses on which to serve DNS over TLS, such as `["192.0.2.53:853"]`. They cannot use port 53
 	// or overlap `dns.listen`.
-	Listen []string `json:"listen" form:"listener"`
+	Listen []string `json:"listen" form:"listener" needs:"dns.tls.cert,acme"`
 	// Cert is the PEM file with the certificate chain.
-	Cert string `json:"cert"`
+	Cert string `json:"cert" needs:"dns.tls.key dns.tls.listen"`
 	// Key is the PEM file with that certificate's private key.
-	Key string `json:"key"`
+	Key string `json:"key" needs:"dns.tls.cert"`
 	// Certificate is called for every full handshake, so that the certificate can be replaced while connections are
 	// open. It is required if there are TLS sockets, because this package does not load Cert and Key.
 	Certificate func() *tls.Certificate `json:"-"`

@@ -95,7 +95,7 @@ func TestChart(t *testing.T) {
 				{"dns.containerPort=5354", "53/TCP:5354 53/UDP:5354"},
 				{"dns.containerPort=5355", "53/TCP:5355 53/UDP:5355"},
 				{"dns.containerPort=5353", "53/TCP:5353 53/UDP:5353"},
-				{"api.port=8081,config.dns.tls.listen={:8853}", "53/TCP:5353 53/UDP:5353 853/TCP:8853"},
+				{"api.port=8081,config.dns.tls.listen={:8853},config.dns.tls.cert=c,config.dns.tls.key=k", "53/TCP:5353 53/UDP:5353 853/TCP:8853"},
 				{"recover=meridian-2", "53/TCP:5353 53/UDP:5353"},
 			} {
 				s.helm(t, append([]string{"upgrade", "--install", "meridian", chartDir, "-n", namespace, "--create-namespace", "--set", "api.insecure=true," + step.set}, flags...)...)

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"reflect"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -31,6 +32,12 @@ type jsonSchema struct {
 	Pattern    string                 `json:"pattern,omitempty"`
 	Minimum    *int                   `json:"minimum,omitempty"`
 	Maximum    *int                   `json:"maximum,omitempty"`
+	MaxLength  int                    `json:"maxLength,omitempty"`
+	MaxItems   int                    `json:"maxItems,omitempty"`
+	Not        *jsonSchema            `json:"not,omitempty"`
+	If         *jsonSchema            `json:"if,omitempty"`
+	Then       *jsonSchema            `json:"then,omitempty"`
+	AllOf      []*jsonSchema          `json:"allOf,omitempty"`
 	AnyOf      []*jsonSchema          `json:"anyOf,omitempty"`
 	Items      *jsonSchema            `json:"items,omitempty"`
 	Required   []string               `json:"required,omitempty"`
@@ -70,11 +77,10 @@ var textForms = map[string]string{
 var textTypes = map[reflect.Type]jsonSchema{
 	reflect.TypeFor[dnszone.Name](): {Type: "string", Pattern: `\S`},
 	reflect.TypeFor[netip.Prefix](): {Type: "string", Pattern: `^(` + ipv4 + `/(3[0-2]|[12]?[0-9])|` + ipv6 + `/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$`},
-	reflect.TypeFor[units.Duration](): {
-		Type: []string{"string", "integer"}, Minimum: new(0), Maximum: new(math.MaxInt32),
-		Pattern: `^\+?([0-9]+|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d))+)$`,
-	},
 }
+
+// durationPattern matches a duration that is written as a text.
+const durationPattern = `^\+?([0-9]+|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d))+)$`
 
 // renderChartSchema returns chartSchema with a current definition of node.yaml.
 func renderChartSchema(repo fs.FS) (string, error) {
@@ -93,6 +99,7 @@ func renderChartSchema(repo fs.FS) (string, error) {
 		return "", err
 	}
 
+	config.AllOf = neededKeys(reflect.TypeFor[node.Config](), nil)
 	config.Comment = "Generated from node.Config by make docs. Do not edit."
 	text, err := json.MarshalIndent(map[string]any{"node": config}, "  ", "  ")
 	return byHand + generatedPart + string(text) + "\n}\n", err
@@ -126,6 +133,43 @@ func sectionSchema(repo fs.FS, section reflect.Type, complete bool) (*jsonSchema
 	return s, nil
 }
 
+// neededKeys returns the rules in the tags needs of the section at a path. Such a tag lists the keys that must be set if
+// its own is, separated by spaces. A comma separates keys of which one is enough.
+func neededKeys(section reflect.Type, path []string) (rules []*jsonSchema) {
+	if section.Kind() == reflect.Pointer {
+		section = section.Elem()
+	}
+	if section.Kind() != reflect.Struct {
+		return nil
+	}
+
+	for field := range section.Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		if name == "" || name == "-" {
+			continue
+		}
+
+		key := append(slices.Clip(path), name)
+		for need := range strings.FieldsSeq(field.Tag.Get("needs")) {
+			then := &jsonSchema{}
+			for other := range strings.SplitSeq(need, ",") {
+				then.AnyOf = append(then.AnyOf, isSet(strings.Split(other, ".")))
+			}
+			rules = append(rules, &jsonSchema{If: isSet(key), Then: then})
+		}
+		rules = append(rules, neededKeys(field.Type, key)...)
+	}
+	return rules
+}
+
+// isSet returns the schema of the sections in which the key at a path has a value that is not empty.
+func isSet(path []string) *jsonSchema {
+	if len(path) == 0 {
+		return &jsonSchema{Not: &jsonSchema{Enum: []any{"", nil, []any{}}}}
+	}
+	return &jsonSchema{Required: path[:1], Properties: map[string]*jsonSchema{path[0]: isSet(path[1:])}}
+}
+
 // A setting is what the source says about a key of node.yaml, apart from its type.
 type setting struct {
 	tag     reflect.StructTag
@@ -138,6 +182,11 @@ func (k setting) schema(repo fs.FS, t reflect.Type, optional bool) (*jsonSchema,
 	if s, ok := textTypes[t]; ok {
 		return &s, nil
 	}
+	if t == reflect.TypeFor[units.Duration]() {
+		s := k.numberSchema("integer", optional)
+		s.Type, s.Pattern = []string{"string", "integer"}, durationPattern
+		return s, nil
+	}
 
 	switch t.Kind() {
 	case reflect.Pointer:
@@ -149,7 +198,7 @@ func (k setting) schema(repo fs.FS, t reflect.Type, optional bool) (*jsonSchema,
 		return sectionSchema(repo, t, false)
 	case reflect.Slice:
 		item, err := k.schema(repo, t.Elem(), false)
-		return &jsonSchema{Type: []string{"array", "null"}, Items: item}, err
+		return &jsonSchema{Type: []string{"array", "null"}, Items: item, MaxItems: k.limit(statedItems)}, err
 	case reflect.Map:
 		value, err := k.schema(repo, t.Elem(), false)
 		return &jsonSchema{Type: []string{"object", "null"}, Additional: value}, err
@@ -168,8 +217,27 @@ func (k setting) schema(repo fs.FS, t reflect.Type, optional bool) (*jsonSchema,
 	return nil, fmt.Errorf("there is no schema for the type %s", t)
 }
 
-// statedRange matches the range of a number in a comment, such as ": 1 to 1000" or ": up to 1,000,000".
-var statedRange = regexp.MustCompile(`: (up|[\d,]+) to (\d+(?:,\d{3})*)`)
+// statedRange matches the range of a number in a comment, such as ": 1 to 1000", ": up to 1,000,000" or ": 1s to 1h".
+var statedRange = regexp.MustCompile(`: (?:up|([\d,]+)(ms|[smh]| [KMG]iB)?) to (\d+(?:,\d{3})*)(ms|[smh]| [KMG]iB)?\b`)
+
+// unitSizes holds the units in statedRange, in seconds or bytes.
+var unitSizes = map[string]float64{
+	"": 1, "ms": 0.001, "s": 1, "m": 60, "h": 3600, " KiB": 1 << 10, " MiB": 1 << 20, " GiB": 1 << 30,
+}
+
+// These match the limits of lists and texts in a comment.
+var (
+	statedItems = regexp.MustCompile(`lists up to (\d+) `)
+	statedBytes = regexp.MustCompile(`in up to (\d+) bytes`)
+)
+
+// limit returns the greatest length that the comment allows, or 0 if it states none.
+func (k setting) limit(stated *regexp.Regexp) (n int) {
+	if m := stated.FindStringSubmatch(k.comment); m != nil {
+		n, _ = strconv.Atoi(m[1])
+	}
+	return n
+}
 
 // numberSchema returns the schema of a number within the range that the comment states, if it does.
 func (k setting) numberSchema(typ string, orZero bool) *jsonSchema {
@@ -179,14 +247,21 @@ func (k setting) numberSchema(typ string, orZero bool) *jsonSchema {
 		return s
 	}
 
-	least, _ := strconv.Atoi(strings.ReplaceAll(m[1], ",", "")) // 0 for "up"
-	most, _ := strconv.Atoi(strings.ReplaceAll(m[2], ",", ""))
+	if m[2] == "" { // the key's own unit, as in "4 to 65,536 MiB"
+		m[4] = ""
+	}
+
+	bound := func(digits, unit string) int {
+		n, _ := strconv.ParseFloat(strings.ReplaceAll(digits, ",", ""), 64) // 0 for "up"
+		return int(math.Ceil(n * unitSizes[unit]))
+	}
+	least, most := bound(m[1], m[2]), bound(m[3], m[4])
 	s.Maximum = &most
 
 	switch {
 	case !orZero:
 		s.Minimum = &least
-	case least > 1:
+	case least > 1, least == 1 && typ == "number":
 		s.AnyOf = []*jsonSchema{{Minimum: &least}, {Enum: []any{0}}}
 	}
 	return s
@@ -194,7 +269,7 @@ func (k setting) numberSchema(typ string, orZero bool) *jsonSchema {
 
 // textSchema returns the schema of a text, as its tags enum and form restrict it.
 func (k setting) textSchema(orEmpty bool) (*jsonSchema, error) {
-	s := &jsonSchema{Type: "string"}
+	s := &jsonSchema{Type: "string", MaxLength: k.limit(statedBytes)}
 	if values, ok := k.tag.Lookup("enum"); ok {
 		for value := range strings.SplitSeq(values, ",") {
 			s.Enum = append(s.Enum, value)

@@ -33,6 +33,7 @@ var nonsense = []any{"non sense", -1, 3_000_000_000_000, true, 1.5, map[string]a
 var plausible = []any{
 	"", "a", "A.b_c-1", "node", "text", "json", "api", "dns", false, nil, "/usr/bin/check", "ops@example.com",
 	"example.com", "example.com.", ".example.com", "*.example.com", "bücher.example", "192.0.2.1", "2001:db8::1",
+	strings.Repeat("label.", 30) + "example",
 	":0", ":8853", "localhost:65535", "ns1.example.com:7300", "127.0.0.1:80", "255.249.199.10:09999", "[::1]:59999", "[::]:53",
 	"[fe80::1%eth0]:53", "[::ffff:192.0.2.1]:53", "tcp://[2001:DB8::1]:443", "tcp://example.com:443", "tcp:127.0.0.1:6000",
 	"unix:/run/tap", "unix:///run/tap", "http://u:p%23@proxy:3128", "HTTPS://gtm.example.com/", "https://ca.example.com/acme/directory",
@@ -66,13 +67,44 @@ func configWith(path string, value any) string {
 	return string(text)
 }
 
-func TestChartSchemaAgreesWithNodes(t *testing.T) {
-	tier.Gate(t)
+// nodeSchema returns the chart's schema of node.yaml.
+func nodeSchema(t *testing.T) *jsonschema.Schema {
 	schema, err := jsonschema.NewCompiler().Compile("../../../../" + chartSchema + "#/definitions/node")
 	if err != nil {
 		t.Fatal(err)
 	}
+	return schema
+}
 
+func TestChartSchemaRefusesLikelyMistakes(t *testing.T) {
+	schema := nodeSchema(t)
+	for settings, valid := range map[string]bool{
+		`"cluster": {"raftMultiplier": 0.5}`:                 false,
+		`"cluster": {"raftMultiplier": 1.5}`:                 true,
+		`"cluster": {"grace": 7200}`:                         false,
+		`"backup": {"every": 30}`:                            false,
+		`"dns": {"readBuffer": 1024}`:                        false,
+		`"dns": {"nsid": "` + strings.Repeat("n", 65) + `"}`: false,
+		`"dns": {"rateLimit": {"exempt": [` + strings.Repeat(`"::/0", `, 100) + `"::/0"]}}`: false,
+		`"dns": {"tls": {"listen": [":853"]}}`:                                              false,
+		`"dns": {"tls": {"listen": [":853"], "cert": "c"}}`:                                 false,
+		`"dns": {"tls": {"cert": "c", "key": "k"}}`:                                         false,
+		`"dns": {"tls": {"key": "k"}}`:                                                      false,
+		`"dns": {"tls": {"listen": [":853"], "cert": "c", "key": "k"}}`:                     true,
+		`"dns": {"tls": {"listen": [], "cert": "", "key": ""}}`:                             true,
+	} {
+		text := `{"node": "ns1", "dataDir": "/data", ` + settings + `}`
+		doc, _ := jsonschema.UnmarshalJSON(strings.NewReader(text))
+		_, nodeErr := node.ParseConfig([]byte(text), "node.yaml")
+		if schemaErr := schema.Validate(doc); (schemaErr == nil) != valid || (nodeErr == nil) != valid {
+			t.Errorf("%s: the schema says %v, and a node %v; want it valid: %t", settings, schemaErr, nodeErr, valid)
+		}
+	}
+}
+
+func TestChartSchemaAgreesWithNodes(t *testing.T) {
+	tier.Gate(t)
+	schema := nodeSchema(t)
 	for _, key := range entriesOf[nodeKey](t, readNode) {
 		accepted := 0
 		for i, scalar := range slices.Concat(nonsense, plausible) {

@@ -30,8 +30,8 @@ import (
 // `make docs` builds the manual's reference from the comments on the fields of this struct and of its sections, so
 // they are written for operators. A comment may end in "Required." or in "Default" and a value.
 //
-// It also builds the Helm chart's schema of config. The tags form and enum tell it which texts are valid, and a comment
-// such as "1 to 20" which numbers are.
+// It also builds the Helm chart's schema of config. The tags form and enum tell it which texts are valid, a comment
+// such as "1 to 20" which numbers are, and the tag needs which other keys must be set.
 type Config struct {
 	// Node is the node's [name](/docs/change/configuration#syntax), which must be unique in the cluster. Required.
 	Node string `json:"node" form:"name"`
