@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/model/notification"
 	"github.com/meridian-gtm/meridian/policy/writes/change"
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // recordBypass records that www.example.org has led to a service, and no longer does.
@@ -67,6 +68,13 @@ func TestRestoreElsewhereNamesWhatItActivates(t *testing.T) {
 		res := r.restore(query, file.String()).wantStatus(200)
 		checkMention(t, res, "notifications: pager", true)
 		checkMention(t, res, "pauses scheduled drills (away)", true)
+		checkMention(t, res, "Serve HTTPS at the names that your sidecars use", true)
+
+		// The CLI of release 0.9.0 prints only the warnings.
+		fresh := decode[api.ConfigResult](newRig(t).restore(query, file.String()).wantStatus(200))
+		if warnings := strings.Join(fresh.Warnings, "\n"); !strings.Contains(warnings, "meridian drill resume") {
+			t.Errorf("a new cluster does not warn of paused drills:\n%s", warnings)
+		}
 	}
 
 	checkMention(t, r.call("GET", "/status", ""), "meridian drill resume", true)

@@ -5089,7 +5089,7 @@ components:
         nodes: {type: array, description: The progress of each node. Absent for a dry run., items: {$ref: '#/components/schemas/Publication'}}
         unpublished: {type: array, description: The nodes that have not published the change yet. Absent for a dry run., items: {type: string}}
         replayed: {type: boolean, description: The request was a retry of a write that was already applied.}
-        todo: {type: array, description: 'Only for a restore into a new cluster: what is left to do after it, in order.', items: {type: string}}
+        todo: {type: array, description: 'Only for a restore in a cluster other than the one that wrote the backup: what is left to do after it, in order.', items: {type: string}}
         notes: {type: array, description: 'Dry run only: how long each new monitor takes to fail new connections over, and which keys would shorten that.', items: {type: string}}
         dryRun: {type: boolean, description: 'This was a dry run, and nothing changed.'}
         changes: {type: array, description: 'Dry run only: up to 1,000 differences. If there are more, deletions come first.', items: {$ref: '#/components/schemas/Edit'}}

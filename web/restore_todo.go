@@ -14,9 +14,11 @@ import (
 // maxTodoNames limits the names in one step after a restore.
 const maxTodoNames = 5
 
-// restoreTodo returns what is left to do after a restore of the backup from, if the cluster was new before it.
+// restoreTodo returns what is left to do after a restore of the backup from, if the cluster was new before it, or the
+// backup is another cluster's.
 func (s *server) restoreTodo(before, after, from *policy.State, restore change.Restore) (steps []string) {
-	if !change.NeverConfigured(before) || change.NeverConfigured(after) {
+	inPlace := from.Cluster.ID == before.Cluster.ID && !change.NeverConfigured(before)
+	if inPlace || change.NeverConfigured(after) {
 		return nil
 	}
 
@@ -59,10 +61,6 @@ func (s *server) restoreTodo(before, after, from *policy.State, restore change.R
 		if r.Real && len(drill.Drains(after, r)) > 0 {
 			add("Failover %s (%s) still has drains in force. For its remaining steps and the way back, see meridian failover show %[1]s.", id, r.Plan.Name)
 		}
-	}
-
-	if after.Cluster.SchedulesPaused {
-		add("If this cluster replaces the backup's, run meridian drill resume, because its scheduled drills are paused.")
 	}
 	return steps
 }

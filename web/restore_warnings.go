@@ -6,7 +6,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/base/feature"
-	"github.com/meridian-gtm/meridian/policy/writes/change"
 	"github.com/meridian-gtm/meridian/policy/writes/drill"
 )
 
@@ -39,10 +38,9 @@ func activationWarnings(state, from *policy.State) (warnings []string) {
 	}
 	warn(databases, "a drain in this cluster, also a restored one, switches over the real databases of these pools: %s")
 
-	switch plans := drill.ScheduledPlans(from); {
-	case state.Feature < feature.Bypasses:
+	if plans := drill.ScheduledPlans(from); state.Feature < feature.Bypasses {
 		warn(plans, "the backup's scheduled drills (%s) will run here, and call their webhooks; a restore pauses them only after meridian cluster upgrade")
-	case !change.NeverConfigured(state): // otherwise restoreTodo says so
+	} else {
 		warn(plans, "the backup is from another cluster, so the restore pauses scheduled drills (%s); if this cluster replaces that one, run meridian drill resume")
 	}
 	return warnings

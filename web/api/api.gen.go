@@ -1797,7 +1797,7 @@ type ConfigResult struct {
 	// Sentences The warnings that a client can say in its own terms. It may be absent.
 	Sentences []Sentence `json:"sentences,omitzero"`
 
-	// Todo Only for a restore into a new cluster: what is left to do after it, in order.
+	// Todo Only for a restore in a cluster other than the one that wrote the backup: what is left to do after it, in order.
 	Todo []string `json:"todo,omitempty,omitzero"`
 
 	// Ttls Dry run only: the number of services whose clients would get the same records with another TTL.
