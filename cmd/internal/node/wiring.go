@@ -63,7 +63,8 @@ func (n *Node) connectNotifier() {
 	n.notifier = alerts.NewNotifier(alerts.NotifierDeps{
 		Config: n.cfg, Actor: n.actor(), State: n.State, Propose: n.Propose, Secret: n.secret, Yield: n.yield,
 		APICert: n.files.API, Log: n.log, Registry: n.registry,
-		Watcher: func() *alerts.Watcher { return n.alerting },
+		Watcher:       func() *alerts.Watcher { return n.alerting },
+		OriginAnswers: func() bool { return n.dnsReach.OriginAnswers() },
 	})
 }
 

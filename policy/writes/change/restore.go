@@ -124,9 +124,9 @@ func (b Restore) apply(tx *txn) error {
 
 	if fresh {
 		tx.restoreEntryPoints(from)
-		tx.inheritPages(from)
 	}
 
+	tx.inheritPages(from)
 	tx.restoreUnpruned(from)
 	tx.pauseSchedules(from)
 	tx.restoreFormerAddresses(from)

@@ -43,7 +43,7 @@ func (tx *txn) restoreControls(from *policy.State, fresh bool) map[string]string
 
 		ids[was.ID] = c.ID
 		switch {
-		case fresh && tx.Feature >= feature.RestoredDrains && drill.IsFailoverDrain(from, was.ID): // only a failback ends it
+		case tx.isForeign(from) && drill.IsFailoverDrain(from, was.ID): // only a failback ends it
 		case tx.isTrial: // the ID depends on the log index, and so is not known yet
 			tx.outcome.Warn(message.Coded(message.ControlBack, "the backup contained a traffic override, which you may no longer need; %s comes back: lift it if it is over", what))
 		default:
@@ -61,7 +61,7 @@ func (tx *txn) restoreControls(from *policy.State, fresh bool) map[string]string
 // warnOfForeignControls names the controls that a running cluster leaves out of another cluster's backup. It cannot know
 // whether those have ended.
 func (tx *txn) warnOfForeignControls(from *policy.State) {
-	if tx.Feature < feature.RestoredDrains || from.Cluster.ID == tx.Cluster.ID {
+	if !tx.isForeign(from) {
 		return
 	}
 

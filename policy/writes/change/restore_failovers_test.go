@@ -78,3 +78,16 @@ func TestRunningClusterNamesForeignControls(t *testing.T) {
 		t.Errorf("there are %d controls and the warnings %q, want none, and a warning of region/us", cl.s.Controls.Len(), warnings)
 	}
 }
+
+func TestPreparedClusterKeepsFailoverDrains(t *testing.T) {
+	old := newFailoverCluster(t, planOf(stepOut))
+	id := old.failOver()
+	r := restoreOf(t, old.s, Backup{})
+	r.Controls = true
+
+	cl := freshCluster(t)
+	cl.accept(mergeYAML(t, "regions: [{name: us}]"))
+	out := cl.acceptChange(Change{Clock: old.s.Clock + 1, Body: r})
+	mustList(t, "the controls", failoverMarks(cl.s), "region/us "+id+" done")
+	mustEqual(t, "the drains that it advises to lift", strings.Count(strings.Join(out.Warnings, "\n"), "lift it"), 0)
+}

@@ -34,6 +34,8 @@ type NotifierDeps struct {
 	Watcher  func() *Watcher       // returns the notifier's Watcher, which is created after it
 	Log      *slog.Logger
 	Registry prometheus.Registerer
+
+	OriginAnswers func() bool // as in notify.Config
 }
 
 // NewNotifier returns a node's notifier, which records its deliveries in the cluster's state.
@@ -49,7 +51,7 @@ func NewNotifier(d NotifierDeps) *notify.Notifier {
 
 	return notify.New(notify.Config{
 		Node: d.Config.Node, State: d.State, Secret: d.Secret, Log: d.Log, Allow: allow, Check: guard.Check,
-		Failed: failures.Inc, Yield: d.Yield, Proxy: d.Config.Proxy, Link: d.pageLink,
+		Failed: failures.Inc, Yield: d.Yield, Proxy: d.Config.Proxy, Link: d.pageLink, OriginAnswers: d.OriginAnswers,
 		Compile:          func(s *policy.State) (*snapshot.Snapshot, error) { return d.Watcher().Compile(s) },
 		VoterLacksLeader: func() bool { return d.Watcher().VoterLacksLeader() },
 		Relay: func(ctx context.Context, req notify.RelayRequest) (notify.RelayReply, error) {

@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/model/notification"
 	"github.com/meridian-gtm/meridian/policy/views/alarm"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 func TestInheritedPageEndsWithItsCause(t *testing.T) {
@@ -54,6 +55,25 @@ func TestPresumedPageAwaitsTheProbes(t *testing.T) {
 	s.n.AdoptProblems(nil, s.now())
 	s.wait(359)
 	s.wait(1, "-pool/us0#of-lost")
+}
+
+func TestRunningClusterKeepsItsPages(t *testing.T) {
+	s := newShift(t, 1, notification.Route{})
+	runs := true
+	s.n.cfg.OriginAnswers = func() bool { return runs }
+
+	const receipt = "\n" + `{"origin":["127.0.0.1:5300"]}`
+	s.elect([]string{"no-leader#of-old\ncritical" + receipt, "pool/us0#of-old\ncritical\npool/us0" + receipt})
+	s.wait(300)
+
+	records := s.sender.pager.Records(nil)
+	if len(records) != 2 || len(change.OriginOf(records[0]).Addresses) != 1 {
+		t.Fatalf("the next leader gets the records %q, want both pages with their origin", records)
+	}
+
+	runs = false
+	s.wait(59)
+	s.wait(1, "-no-leader#of-old", "-pool/us0#of-old")
 }
 
 func TestInheritedPageKeepsItsDedupKey(t *testing.T) {

@@ -50,6 +50,8 @@ type Config struct {
 	Relay func(context.Context, RelayRequest) (RelayReply, error)
 	// VoterLacksLeader reports whether another voter that this node reaches has no leader. It may be nil.
 	VoterLacksLeader func() bool
+	// OriginAnswers reports whether a cluster whose pages a restore has inherited still runs. It may be nil.
+	OriginAnswers func() bool
 }
 
 // Notifier derives notices on every node, and delivers them on the leader.

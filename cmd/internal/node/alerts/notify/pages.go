@@ -41,6 +41,7 @@ func (w *worker) duePages(fresh []notification.Notice, now time.Time) (list []no
 
 	w.started = true
 	w.pager.Blind = slices.ContainsFunc(all, hidesFailures)
+	w.pager.OriginAnswers = w.n.cfg.OriginAnswers != nil && w.n.cfg.OriginAnswers()
 	due, brief := w.pager.Step(firing, facts, now)
 	w.pager.Recovered(fresh)
 	w.queue(slices.DeleteFunc(append(brief, events...), func(v notification.Notice) bool {

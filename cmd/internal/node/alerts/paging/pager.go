@@ -17,14 +17,16 @@ type Pager struct {
 	Destination string
 	// Blind is set while failures of servers would go unnoticed.
 	Blind bool
+	// OriginAnswers is set while a cluster whose pages were inherited is known to run.
+	OriginAnswers bool
 
 	timing   Timing
 	problems map[string]*tracked // by key
 	pages    map[string]*page    // by key
 	started  bool                // whether Step has been called
 
-	startedAt time.Time // of the first step
-	blindAt   time.Time // of the first step, or the last one that was Blind
+	originAt time.Time // of the first step, or the last one with OriginAnswers
+	blindAt  time.Time // of the first step, or the last one that was Blind
 }
 
 // A page is what a person sees as one alert. Its key is that of the problem that opened it, with a number if that key
@@ -65,7 +67,9 @@ const repeatMark = "#"
 func (p *Pager) Step(firing []Problem, facts Facts, now time.Time) (due []string, brief []notification.Notice) {
 	if !p.started {
 		p.completeRecords(firing)
-		p.startedAt = now
+	}
+	if !p.started || p.OriginAnswers {
+		p.originAt = now
 	}
 	if !p.started || p.Blind {
 		p.blindAt = now
@@ -196,18 +200,18 @@ func (p *Pager) hasEscalated(pg *page) bool {
 		slices.ContainsFunc(append(pg.offered.Parts, pg.topic()), isCritical)
 }
 
-// awaitsEvidence reports whether a page without problems is a lost cluster's, and this one cannot tell yet that its topic
-// is over. The verdicts in a backup are old, so the probes must have had the time to find a failure.
+// awaitsEvidence reports whether a page without problems is another cluster's, and this one cannot tell yet that the other is
+// lost, and that the topic is over. The verdicts in a backup are old, so the probes must have had the time to find a failure.
 func (p *Pager) awaitsEvidence(pg *page, now time.Time) bool {
 	switch w := widthOf(pg.key); {
 	case !strings.Contains(pg.key, change.InheritedMark):
 		return false
-	case p.problems[pg.topic()] != nil:
+	case p.problems[pg.topic()] != nil, now.Sub(p.originAt) < p.timing.Linger:
 		return true
 	case w.isPlace(), w == service:
 		return now.Sub(p.blindAt) < p.timing.Detect+p.timing.Linger
 	}
-	return now.Sub(p.startedAt) < p.timing.Linger
+	return false
 }
 
 // Sent records that a notice may have reached the receiver, and whether the receiver accepted it. Any accepted notice

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/model/notification"
+	"github.com/meridian-gtm/meridian/policy/writes/change"
 )
 
 // A record is a string in the replicated state, from which the next leader learns of a page that the receiver may have.
@@ -25,6 +26,7 @@ import (
 type receipt struct {
 	Accepted    Extent `json:"accepted"`
 	Destination string `json:"destination,omitempty"`
+	change.PageOrigin
 }
 
 // maxRecorded limits the problems in all records of one receiver, which bounds their size in the state. The next leader

@@ -37,12 +37,17 @@ type Checker struct {
 	failures map[string]int    // consecutive failed checks
 	results  atomic.Pointer[map[string]rpc.DNSCheck]
 	excused  sync.Map // when a node last said that it withholds its answers
+
+	originAnswers atomic.Bool
 }
 
 // Run checks the other nodes until ctx is done. Edges do not call it.
 func (c *Checker) Run(ctx context.Context) error {
 	c.loadAnswered()
-	return timing.Every(ctx, checkInterval, func() { c.checkAll(ctx) })
+	return timing.Every(ctx, checkInterval, func() {
+		c.checkAll(ctx)
+		c.checkOrigin(ctx)
+	})
 }
 
 // Results returns the latest results by member ID, which must not be modified. It lacks the nodes that were not checked.

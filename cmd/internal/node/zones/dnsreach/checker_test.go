@@ -149,3 +149,28 @@ func TestAnswers(t *testing.T) {
 		t.Error("this node's own address counts")
 	}
 }
+
+func TestOriginAnswers(t *testing.T) {
+	c, old, serves := startPeer(t)
+	expect := func(when string, want bool) {
+		t.Helper()
+		if c.checkOrigin(t.Context()); c.OriginAnswers() != want {
+			t.Errorf("%s: OriginAnswers() = %t, want %t", when, !want, want)
+		}
+	}
+
+	s := c.State()
+	s.Members.Delete(old.ID)
+	serves.Store(true)
+	expect("without inherited pages", false)
+
+	s.Incidents.Set("duty", []string{"pool/us", "no-leader#of-old\ncritical\n" + `{"origin":["` + old.DNSAddress + `"]}`})
+	expect("while the old cluster runs", true)
+
+	serves.Store(false)
+	expect("once a server without the zones has its address", false)
+
+	serves.Store(true)
+	s.Members.Set("m1", policy.Member{ID: "m1", DNSAddress: old.DNSAddress})
+	expect("once this cluster has its address", false)
+}
