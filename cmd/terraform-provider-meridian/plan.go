@@ -48,6 +48,7 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 		res.Plan.Raw = tftypes.NewValue(req.Plan.Raw.Type(), map[string]tftypes.Value(w.planned))
 	}
 
+	r.noteSuccessor(ctx, w, replacedBy != nil, res.Private, &res.Diagnostics)
 	if r.session.Client == nil || !r.checkNames(ctx, w, replacedBy != nil, res.Private, &res.Diagnostics) {
 		return
 	}

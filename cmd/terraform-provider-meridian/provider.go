@@ -11,6 +11,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unicode"
 
@@ -49,6 +50,7 @@ type session struct {
 	receivers plannedReceivers
 
 	creationTrials, updateTrials trialBudget
+	replacing                    atomic.Bool // the apply has added or changed health checks, so its deletions may complete a replacement
 }
 
 func newSession() *session {

@@ -51,6 +51,8 @@ type write struct {
 	lastOwner string // the owner that this resource wrote last
 	replaces  bool   // the write is a replacement, or the deletion in one
 	warnings  []string
+
+	successor tfconfig.Object // for the deletion of an endpoint: the batch item that will create its replacement, if known
 }
 
 func (w *write) creates() bool { return w.prior == nil }
@@ -215,7 +217,7 @@ func (r *managedResource) Update(ctx context.Context, req resource.UpdateRequest
 }
 
 func (r *managedResource) Delete(ctx context.Context, req resource.DeleteRequest, res *resource.DeleteResponse) {
-	r.apply(ctx, "delete", &write{prior: attributesOf(req.State.Raw)}, req.Private, &res.Diagnostics)
+	r.apply(ctx, "delete", &write{prior: attributesOf(req.State.Raw)}, res.Private, &res.Diagnostics)
 }
 
 // privateState is the part of a resource's state that only the provider sees.
@@ -244,8 +246,9 @@ func (r *managedResource) apply(ctx context.Context, verb string, w *write, priv
 
 	if err == nil {
 		w.newID = r.renamedID(w)
+		r.recallReplacement(ctx, w, private)
 		r.awaitVerdicts(ctx, w, diags)
-		err = r.sendTried(ctx, w, diags)
+		err = r.sendTried(ctx, w, private, diags)
 	}
 
 	r.showWarnings(diags, w.id, w.warnings)

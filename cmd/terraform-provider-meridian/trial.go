@@ -53,11 +53,23 @@ func (b trialBudget) take(ctx context.Context) (end func()) {
 	return nil
 }
 
-// isTried reports whether a write can give a service new checks or servers. Nothing uses a monitor, a pool or a template
-// when it is created, so its checks are tried with the service that comes to use it.
+// await is like take, but neither needs time nor spends it.
+func (b trialBudget) await(ctx context.Context) (end func()) {
+	select {
+	case left := <-b.left:
+		return func() { b.left <- left }
+	case <-ctx.Done():
+		return nil
+	}
+}
+
+// isTried reports whether a write can give a service new checks or servers, or leave it with only those. Nothing uses a
+// monitor, a pool or a template when it is created, so its checks are tried with the service that comes to use it.
 func (r *managedResource) isTried(w *write) bool {
 	switch r.Name {
-	case "service", "endpoint":
+	case "endpoint":
+		return !w.deletes() || w.replaces
+	case "service":
 		return !w.deletes()
 	case "monitor", "pool", "template":
 		return !w.deletes() && !w.creates()
@@ -66,7 +78,7 @@ func (r *managedResource) isTried(w *write) bool {
 }
 
 // sendTried makes a write, unless the cluster's trial of its health checks refuses it.
-func (r *managedResource) sendTried(ctx context.Context, w *write, diags *diag.Diagnostics) error {
+func (r *managedResource) sendTried(ctx context.Context, w *write, private privateState, diags *diag.Diagnostics) error {
 	s := r.session
 	send := func() error {
 		return finishDespiteInterrupt(ctx, func(ctx context.Context) error { return r.send(ctx, w) })
@@ -75,20 +87,32 @@ func (r *managedResource) sendTried(ctx context.Context, w *write, diags *diag.D
 		return send()
 	}
 
-	budget := s.updateTrials
+	take := s.updateTrials.take
 	if w.creates() {
-		budget = s.creationTrials
+		take = s.creationTrials.take
+	} else if w.deletes() { // nothing is probed unless the service is left without a server that is known to work
+		take = s.updateTrials.await
 	}
 
 	warning := "This apply has used up its time for trials, so further changes go ahead untried. `meridian status` shows the servers' health."
-	if end := budget.take(ctx); end != nil {
+	if end := take(ctx); end != nil {
 		defer end()
 
 		trial, err := r.try(ctx, w)
 		if trial.Refusal != "" {
+			noteRefusal(ctx, w, private, diags)
 			return errors.New("nothing was changed, because " + trial.Refusal + "\n" + failedChecks(trial) + "\n\n" + trialAdvice)
 		}
+		if err != nil || trial.Total > 0 {
+			s.replacing.Store(true)
+		}
+
 		warning = trialWarning(trial, err)
+		if w.successor != nil || (w.deletes() && refusedAs(err, "not-found")) { // a successor is tried again when it is created
+			warning = ""
+		}
+	} else {
+		s.replacing.Store(true)
 	}
 
 	if err := send(); err != nil || warning == "" {
@@ -113,6 +137,9 @@ func (r *managedResource) try(ctx context.Context, w *write) (trial api.Trial, _
 		return trial, err
 	}
 
+	if w.successor != nil {
+		items = append(items, w.successor)
+	}
 	for _, item := range items { // the write checks the revision, and is repeated if it was overtaken
 		delete(item.(tfconfig.Object), "ifMatch")
 	}
@@ -121,7 +148,12 @@ func (r *managedResource) try(ctx context.Context, w *write) (trial api.Trial, _
 		return trial, err
 	}
 
-	res, err := r.session.ProbeChangesWithBody(ctx, &api.ProbeChangesParams{XTrial: "quick"}, "application/json", bytes.NewReader(body))
+	params := &api.ProbeChangesParams{XTrial: "quick"}
+	if w.replaces || r.session.replacing.Load() {
+		params.XTrial = "replacement"
+	}
+
+	res, err := r.session.ProbeChangesWithBody(ctx, params, "application/json", bytes.NewReader(body))
 	err = decode(res, err, &trial)
 	if errors.Is(err, errInterrupted) { // after a real interrupt, nothing is written, and so nothing is shown
 		err = fmt.Errorf("no result came within %v", trialTimeout)
