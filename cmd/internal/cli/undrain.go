@@ -392,6 +392,9 @@ func recreateArgs(v api.Control) []string {
 		}
 		args = append(args, "--for", lifetime)
 	}
+	if v.Action == "drain" { // several such commands may follow each other
+		args = append(args, "--no-wait")
+	}
 
 	return args
 }

@@ -63,11 +63,11 @@ func realPlan(p policy.DrillPlan) (policy.DrillPlan, error) {
 
 	switch {
 	case simulates:
-		return p, apierr.Errorf(apierr.Invalid, "plan %s simulates a failure, so it cannot run as a real failover; to move the clients, drain instead: %s", p.Name, drainCommands(p.Targets(), ""))
+		return p, apierr.Errorf(apierr.Invalid, "plan %s simulates a failure, so it cannot run as a real failover; to move the clients, drain instead: %s", p.Name, drainCommands(p.Targets(), noWait))
 	case p.Practice:
-		return p, apierr.Errorf(apierr.Invalid, `plan %s is only for practice; remove "practice" from it, or drain instead: %s`, p.Name, drainCommands(p.Targets(), ""))
+		return p, apierr.Errorf(apierr.Invalid, `plan %s is only for practice; remove "practice" from it, or drain instead: %s`, p.Name, drainCommands(p.Targets(), noWait))
 	case end == 0:
-		return p, apierr.Errorf(apierr.Invalid, "plan %s has no step before its first restore, where a real failover ends; drain instead: %s", p.Name, drainCommands(p.Targets(), ""))
+		return p, apierr.Errorf(apierr.Invalid, "plan %s has no step before its first restore, where a real failover ends; drain instead: %s", p.Name, drainCommands(p.Targets(), noWait))
 	case end > 0:
 		p.Steps = slices.Clip(p.Steps[:end])
 	}

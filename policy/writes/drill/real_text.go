@@ -109,7 +109,7 @@ func undrainedText(s *policy.State, st *policy.DrillStepRun) []string {
 	if len(targets) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("Step %s has not fully drained %s, so clients can stay or return there until you run `%s`.", st.Name, Abridge(targets), drainCommands(targets, ""))}
+	return []string{fmt.Sprintf("Step %s has not fully drained %s, so clients can stay or return there until you run `%s`.", st.Name, Abridge(targets), drainCommands(targets, noWait))}
 }
 
 // returnText says how to return the clients of a real run.
@@ -148,6 +148,9 @@ func undrainArguments(s *policy.State, target string) (ids []string) {
 	}
 	return []string{wording.ShellQuote(target)}
 }
+
+// noWait keeps one of several drains from holding up the next. A break-glass drain never waits.
+const noWait = " --no-wait"
 
 // drainCommands returns the commands that drain some targets, each followed by flags.
 func drainCommands(targets []string, flags string) string {
