@@ -102,9 +102,8 @@ func (f *controlFlags) run(cmd *cobra.Command, g *cmdutil.GlobalFlags, target st
 		return err
 	}
 
-	// With a threshold, a repeated command continues the drain that it was waiting for.
-	waits := body.StartsIn == "" && body.Ramp == nil && !body.GiveWay
-	if wait != nil && !f.breakGlass.Enabled && (waits || wait.asked || wait.floor != 0) {
+	// A request with a threshold continues an equal drain. Other requests have none, so that each job has a drain of its own.
+	if wait != nil && wait.measureAll {
 		body.UntilBelow, body.Floor = wait.percentage, wait.floor
 	}
 	return f.create(cmd, g, body, wait)

@@ -26,7 +26,7 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 	run("drain region/us-east --reason x --in 1h --dry-run", "", 0, warning)
 	run("drain region/us-east --reason x --over 10m", "", 0, warning)
 	run("undrain region/us-east", "", 0, "")
-	run("drain region/us-east --reason x --force --wait", "", 1, "do not power off region/us-east")
+	run("drain region/us-east --reason x --force --wait", "", 0, "region/us-east is still needed")
 	run("get controls", "", 0, "service down")
 	run("explain www.example.com A", "", 0, "last resort")
 	run("undrain region/us-east", "", 0, "")
@@ -158,7 +158,7 @@ func TestDrainOntoDeadIPv6(t *testing.T) {
 
 	wantOutput(t, addr, "drain pool/main --reason x", 1, "--force")
 	wantOutput(t, addr, "drain pool/main --reason x --force --dry-run", 0, "warning: service dual.example.com has no working IPv6 server")
-	wantOutput(t, addr, "drain pool/main --reason x --force --wait", 1, "do not power off pool/main")
+	wantOutput(t, addr, "drain pool/main --reason x --force --require-safe", 1, "do not power off pool/main")
 	wantOutput(t, addr, "undrain pool/main", 0)
 
 	node.SetVerdict("main/a@web#2001:db8::31", policy.Down) // the drain now takes nothing from IPv6 clients

@@ -40,8 +40,10 @@ not quiet, where the traffic has left but could return.
 
 It exits with 1, and the drain stays, ten minutes after the window or at --timeout. It does so
 sooner if nodes are unreachable or waiting cannot help: a primary stays, clients have no other
-working server, or another pool serves the same address. To go on waiting, repeat the command,
-or give the drain's ID in place of TARGET, and no reason.
+working server, or another pool serves the same address. To go on waiting, give the drain's ID
+in place of TARGET, and no reason. A repeated command makes a second drain, unless it has
+--until-below or --require-safe. With --force, clients without a working server cause only a
+warning, except with --require-safe.
 
 It returns at once, although clients may remain, with --no-wait, if all of TARGET's servers are
 down, or if the drain is scheduled, gradual, gives way or breaks glass. --wait, --until-below

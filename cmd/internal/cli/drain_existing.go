@@ -15,7 +15,7 @@ import (
 var controlID = regexp.MustCompile(`^c\d+(-\d+)?$`)
 
 // creationFlags are the flags of meridian drain that describe a new drain.
-var creationFlags = []string{"for", "in", "at", "over", "steps", "every", "pause-when", "back-when", "give-way", "break-glass", "override", "force", "dry-run"}
+var creationFlags = []string{"for", "in", "at", "over", "steps", "every", "pause-when", "back-when", "give-way", "break-glass", "override", "dry-run"}
 
 // reasonOrID refuses an argument that is not the ID of a drain, unless a reason is given. Such a command line, as in
 // meridian drain list, is left to be guessed at.

@@ -16,7 +16,7 @@ import (
 // defaultUntilBelow is the share of a server's traffic that may remain, unless the user gives another.
 const defaultUntilBelow = "1%"
 
-var errLocalWait = errors.New("a break-glass drain holds on one node only, so nothing can tell when its clients have left; leave out --wait, --until-below and --require-safe")
+var errLocalWait = errors.New("a break-glass drain holds on one node only, so nothing can tell when its clients have left; leave out --wait, --until-below, --require-safe, --floor and --timeout")
 
 // waitFlags holds the flags that say how meridian drain waits.
 type waitFlags struct {
@@ -37,16 +37,23 @@ func (f *waitFlags) addFlags(c *cobra.Command) {
 // asked reports whether a flag asks for a wait.
 func (f *waitFlags) asked() bool { return f.always || f.requireSafe || f.untilBelow != "" }
 
+// limited reports whether a flag sets a limit, which means nothing without a wait.
+func (f *waitFlags) limited() bool { return f.floor != 0 || f.timeout != "" }
+
 // waitPlan returns what the flags of a drain say to wait for, or nil if they forbid waiting.
 func (f *controlFlags) waitPlan() (*drainWait, error) {
 	flags := &f.wait
+	returnsAtOnce := !flags.asked() && (f.delay != "" || f.at != "" || f.over != "" || len(f.steps) > 0 || f.body.GiveWay)
+
 	switch {
-	case flags.never && (flags.asked() || flags.floor != 0 || flags.timeout != ""):
+	case flags.never && (flags.asked() || flags.limited()):
 		return nil, errors.New("--no-wait cannot be used with --wait, --until-below, --require-safe, --floor or --timeout; leave out one side")
 	case flags.never:
 		return nil, nil
-	case flags.asked() && f.breakGlass.Enabled:
+	case f.breakGlass.Enabled && (flags.asked() || flags.limited()):
 		return nil, errLocalWait
+	case returnsAtOnce && flags.limited():
+		return nil, errors.New("--timeout and --floor need a wait, but the command returns at once for a scheduled, gradual or give-way drain; add --wait")
 	case flags.requireSafe && f.body.GiveWay:
 		return nil, errors.New("--require-safe cannot be used with --give-way: clients can return at any time, so such a drain is never safe")
 	case feed.CheckLoad(flags.floor) != nil:
@@ -55,7 +62,7 @@ func (f *controlFlags) waitPlan() (*drainWait, error) {
 
 	w := &drainWait{
 		percentage: cmp.Or(flags.untilBelow, defaultUntilBelow), floor: flags.floor, requireSafe: flags.requireSafe,
-		asked: flags.asked(), measureAll: flags.requireSafe || flags.untilBelow != "", forced: f.body.Force,
+		asked: flags.asked(), measureAll: flags.requireSafe || flags.untilBelow != "", acceptsOutage: f.body.Force && !flags.requireSafe,
 	}
 
 	var ok bool

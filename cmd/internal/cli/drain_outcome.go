@@ -35,7 +35,7 @@ func (wait *drainWait) outcome(id string, v api.Control, err error) drainOutcome
 	case err != nil && cmdutil.IsTransient(err):
 		return drainOutcome{text: "waiting: the cluster does not answer"}
 	case err != nil:
-		return drainOutcome{err: fmt.Errorf("stopped waiting for %s: %w", id, err)}
+		return drainOutcome{err: fmt.Errorf("stopped waiting, so clients may remain: %w. To go on, run %s", err, wait.resumeCommand(id))}
 	}
 
 	if err := checkStillDrains(v); err != nil {
@@ -61,7 +61,7 @@ func (wait *drainWait) outcome(id string, v api.Control, err error) drainOutcome
 	}
 
 	if o.err != nil {
-		o.err = fmt.Errorf("%w. The drain is still active; to end it, run meridian undrain %s", o.err, id)
+		o.err = fmt.Errorf("%w. %s\nTo end it, run meridian undrain %s", o.err, wait.resumeAdvice(id), id)
 	}
 	return o
 }
@@ -104,13 +104,9 @@ func (wait *drainWait) checkCanSucceed(v api.Control) error {
 		advice = "a drain covers only the pools that list its address, so drain the other address or the hostname too"
 	}
 
-	// The drained servers may be broken too, and a measurement may yet show that nobody needs them.
 	closed := v.Window.State == api.WindowStateDrained
-	isPending := func(r api.TrafficRow) bool { return r.Kind != "" && !r.Silent && r.State != tail.Gone }
-	mayBeUnneeded := v.Verdict != nil && !wait.requireSafe && (hasResult(v, tail.Quiet) || slices.ContainsFunc(v.Verdict.Rows, isPending))
-
 	switch w := v.Window; {
-	case len(v.Outages) > 0 && (v.GaveWay || wait.forced || (closed && !mayBeUnneeded)):
+	case len(v.Outages) > 0 && v.GaveWay:
 		return fmt.Errorf("do not power off %s: some clients get no working server anywhere else:\n  %s\nIf you mean that, use --no-wait", v.Target, strings.Join(v.Outages, "\n  "))
 	case !closed && !v.ExpiresAt.IsZero() && v.ExpiresAt.Before(w.ClosesAt):
 		return fmt.Errorf("do not power off %s: the drain ends at %s, but answers stay cached until %s; repeat it with a longer --for", v.Target, cmdutil.FormatTime(v.ExpiresAt), cmdutil.FormatTime(w.ClosesAt))
@@ -243,7 +239,12 @@ func (wait *drainWait) unreachableOutcome(w api.Window, text string, err error) 
 // trafficOutcome is the outcome of a drain whose TTL window has closed.
 func (wait *drainWait) trafficOutcome(v api.Control) drainOutcome {
 	left := drainOutcome{text: windowText(v.Window, v.Covers, wait.live) + stopAdvice(v.Window), left: true}
-	if v.Verdict == nil {
+	switch {
+	case isNeeded(v) && wait.requireSafe:
+		return drainOutcome{err: fmt.Errorf("do not power off %s: %s", v.Target, outageText(v))}
+	case isNeeded(v) && !wait.acceptsOutage:
+		return drainOutcome{err: fmt.Errorf("do not power off %s: %s. To accept that, add --force", v.Target, outageText(v))}
+	case v.Verdict == nil:
 		return left
 	}
 
@@ -256,13 +257,26 @@ func (wait *drainWait) trafficOutcome(v api.Control) drainOutcome {
 	}
 
 	switch text := v.Verdict.Text; {
-	case hasResult(v, tail.Unsafe), hasResult(v, tail.Unknown) && wait.measureAll:
+	case hasResult(v, tail.Unsafe) && !isNeeded(v), hasResult(v, tail.Unknown) && wait.measureAll:
 		return drainOutcome{text: "waiting: " + text}
 	case hasResult(v, tail.Quiet) && wait.requireSafe:
 		_, caveats, _ := strings.Cut(text, "; ") // the rates before them keep changing
 		return drainOutcome{text: "waiting: the traffic has left, but " + caveats}
 	}
 	return left
+}
+
+// isNeeded reports whether a drain has an outage, and the node finds it unsafe although no traffic is seen to remain.
+func isNeeded(v api.Control) bool {
+	return len(v.Outages) > 0 && (v.Verdict == nil || (hasResult(v, tail.Unsafe) && !slices.ContainsFunc(v.Verdict.Rows, isFlowing)))
+}
+
+// outageText says why a drain's servers are needed. The verdict names the outages, and whatever else stands in the way.
+func outageText(v api.Control) string {
+	if v.Verdict == nil {
+		return strings.Join(v.Outages, "; ")
+	}
+	return v.Verdict.Text
 }
 
 // rowOutcome is the outcome of a wait that a row of the verdict holds up.
@@ -313,7 +327,7 @@ func isFlowing(r api.TrafficRow) bool { return r.State == tail.Flowing }
 
 // resultLine says what shows that the clients of a drain have left.
 func resultLine(v api.Control) string {
-	if v.Tail == nil || !hasResult(v, tail.Unknown) {
+	if v.Tail == nil || v.Verdict == nil || hasResult(v, tail.Safe) || hasResult(v, tail.Quiet) {
 		return verdictLine(v)
 	}
 
@@ -324,6 +338,9 @@ func resultLine(v api.Control) string {
 		}
 	}
 
-	parts := []string{"DNS caches have expired, and any measured traffic has left", "traffic not measured at " + cmdutil.ShortList(sortedDistinct(unmeasured))}
+	parts := []string{"DNS caches have expired, and any measured traffic has left"}
+	if len(unmeasured) > 0 {
+		parts = append(parts, "traffic not measured at "+cmdutil.ShortList(sortedDistinct(unmeasured)))
+	}
 	return strings.Join(append(parts, v.Verdict.Bypasses...), "; ")
 }

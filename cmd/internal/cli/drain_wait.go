@@ -38,10 +38,10 @@ type drainWait struct {
 	floor      float64       // a rate that may remain whatever its share is
 	timeout    time.Duration // 0 for the default limit
 
-	asked       bool // the user has asked to wait, even in an emergency or for somebody to act
-	measureAll  bool // every server must be measured
-	requireSafe bool // the verdict quiet is not enough
-	forced      bool // the drain may have left clients without a working server
+	asked         bool // the user has asked to wait, even in an emergency or for somebody to act
+	measureAll    bool // every server must be measured
+	requireSafe   bool // the verdict quiet is not enough
+	acceptsOutage bool // the clients may leave for servers that do not work
 
 	live         bool     // the progress is shown on a terminal
 	shownPercent int      // of the traffic, in the last line of progress; 0 if there was none
@@ -182,13 +182,25 @@ func (wait *drainWait) await(cmd *cobra.Command, g *cmdutil.GlobalFlags, conn *c
 
 // resumeAdvice says that a drain outlasts its wait, and how to wait again.
 func (wait *drainWait) resumeAdvice(id string) string {
+	return "The drain is still active; to go on waiting, run " + wait.resumeCommand(id)
+}
+
+// resumeCommand returns the command that goes on with the wait for a drain.
+func (wait *drainWait) resumeCommand(id string) string {
 	line := "meridian drain " + id
 	if wait.requireSafe {
 		line += " --require-safe"
 	} else if wait.measureAll {
 		line += " --until-below " + wait.percentage
 	}
-	return "The drain is still active; to go on waiting, run " + line
+
+	if wait.floor != 0 {
+		line += fmt.Sprint(" --floor ", wait.floor)
+	}
+	if wait.acceptsOutage {
+		line += " --force"
+	}
+	return line
 }
 
 // poll returns a drain whose verdict, once the TTL window has closed, is by the wait's threshold. If a primary stays, it
@@ -244,7 +256,10 @@ func printDrainResult(cmd *cobra.Command, g *cmdutil.GlobalFlags, v api.Control)
 	printTraffic(out, v)
 	fmt.Fprintln(out, resultLine(v))
 
-	if v.GiveWay && len(v.Outages) == 0 {
+	if isNeeded(v) {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s is still needed: %s\n", v.Target, outageText(v))
+	}
+	if v.GiveWay {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: this drain gives way, so clients return to %s if nothing else works for them. Before you power it off, drain it without --give-way.\n", v.Target)
 	}
 }

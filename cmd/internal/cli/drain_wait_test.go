@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -78,9 +79,44 @@ func TestDrainWaitsForWhatIsMeasured(t *testing.T) {
 			t.Errorf("case %+v: the drain succeeds, but says that it is not safe:\n%s", c, out)
 		}
 
-		n.run("drain region/us-east --reason x --floor 100", "", 0)
-		if got := len(controlsOf(t, n.addr)); got != 1 {
-			t.Errorf("case %+v: got %d drains after a repetition, want 1", c, got)
+		n.run("drain "+controlsOf(t, n.addr)[0].Id+" --floor 100", "", 0)
+	}
+}
+
+func TestJobsHaveDrainsOfTheirOwn(t *testing.T) {
+	t.Parallel()
+	for flags, want := range map[string]int{"": 2, "--wait": 2, "--floor 1": 2, "--no-wait": 2, "--until-below 1%": 1, "--require-safe": 1} {
+		n := newTeamNode(t)
+		n.measure(0, 0)
+		for range 2 {
+			n.run("drain region/us-east --reason patching "+flags, "", 0)
+		}
+
+		n.run("undrain "+controlsOf(t, n.addr)[0].Id, "", 0)
+		if got := len(controlsOf(t, n.addr)); got != want-1 {
+			t.Errorf("flags %q: got %d drains after one job's undrain, want %d", flags, got, want-1)
+		}
+	}
+}
+
+// The second drain begins when the traffic has long fallen, but is judged by the rate before the first.
+func TestSecondDrainIsJudgedLikeTheFirst(t *testing.T) {
+	t.Parallel()
+	for rate, code := range map[int]int{5: 0, 500: 1} {
+		n := newTeamNode(t)
+		start := time.Unix(0, n.State().Clock).Add(time.Second)
+		n.SetTime(start.Add(200 * time.Second))
+		logTraffic(n.Node, "endpoint/web-us-east/a", start, 1000, rate)
+
+		const line = "drain region/us-east --reason x --timeout 1ms"
+		n.run(line, "", code)
+		for time.Unix(0, n.State().Clock).Before(start.Add(100 * time.Second)) {
+			n.lead()
+		}
+
+		n.run(line, "", code, fmt.Sprintf(" 1000    %d ", rate))
+		if got := len(controlsOf(t, n.addr)); got != 2 {
+			t.Errorf("got %d drains, want 2", got)
 		}
 	}
 }
@@ -131,9 +167,9 @@ func TestDrainThatNobodyWaitsFor(t *testing.T) {
 			}
 			n.SetTime(time.Unix(0, n.State().Clock)) // the window stays open
 
-			line := "drain region/us-east --reason x --timeout 1ms " + flags + " " + more
+			line := "drain region/us-east --reason x " + flags + " " + more
 			if more == "--wait" {
-				n.run(line, "", 1, "stopped waiting after 1ms")
+				n.run(line+" --timeout 1ms", "", 1, "stopped waiting after 1ms")
 			} else {
 				n.run(line, "", 0, why+", so clients may remain")
 			}
@@ -146,6 +182,18 @@ func TestContradictoryWaitFlags(t *testing.T) {
 	n := newTeamNode(t)
 	for _, flag := range []string{"--wait", "--require-safe", "--until-below 5%", "--floor 1", "--timeout 1m"} {
 		n.run("drain region/us-east --reason x --no-wait "+flag, "", 1, "--no-wait cannot be used with")
+	}
+	for _, limit := range []string{"--timeout 30m", "--floor 1"} {
+		for _, kind := range []string{"--in 1h", "--at " + time.Now().UTC().Add(time.Hour).Format(time.RFC3339), "--over 10m", "--steps 50,0 --every 1m", "--give-way"} {
+			n.run("drain region/us-east --reason x "+kind+" "+limit, "", 1, "add --wait")
+		}
+	}
+	for _, limit := range []waitFlags{{timeout: "30m"}, {floor: 1}} {
+		f := controlFlags{wait: limit}
+		f.breakGlass.Enabled = true
+		if _, err := f.waitPlan(); !errors.Is(err, errLocalWait) {
+			t.Errorf("a break-glass drain with %+v: got %v, want %v", limit, err, errLocalWait)
+		}
 	}
 	for _, floor := range []string{"-1", "NaN", "Inf"} {
 		n.run("drain region/us-east --reason x --floor "+floor, "", 1, "is not a rate")
@@ -164,12 +212,69 @@ func TestDrainEndsBeforeItsWindow(t *testing.T) {
 	n.run("drain region/us-east --reason x --for 10s --wait --timeout 1ms", "", 1, "stopped waiting after 1ms", "repeat it with a longer --for")
 }
 
-func TestForcedOutageFailsAtOnce(t *testing.T) {
+func TestForcedOutage(t *testing.T) {
+	t.Parallel()
+	const warning = "warning: region/us-east is still needed: service www.example.com has no working server"
+	for _, c := range []struct {
+		a, b  int
+		open  bool // the window stays open
+		flags string
+		code  int
+		want  string
+	}{
+		{-1, -1, false, "", 0, warning},
+		{0, -1, false, "-o json", 0, warning},
+		{0, 0, false, "--until-below 1%", 0, "any measured traffic has left\n" + warning},
+		{-1, -1, true, "", 1, "stopped waiting after 1ms: draining"},
+		{0, 50, false, "", 1, " --force\n  To accept a trickle"},
+		{0, -1, false, "--until-below 1%", 1, "stopped waiting after 1ms"},
+		{0, 0, false, "--require-safe", 1, "Error: do not power off"},
+	} {
+		n := newTeamNode(t)
+		n.SetVerdict("web-eu/a@web", policy.Down)
+		n.measure(c.a, c.b)
+		if c.open {
+			n.SetTime(time.Unix(0, n.State().Clock))
+		}
+		n.run("drain region/us-east --reason x --force --timeout 1ms "+c.flags, "", c.code, c.want)
+	}
+}
+
+func TestOutageThatNobodyHasAccepted(t *testing.T) {
 	t.Parallel()
 	n := newTeamNode(t)
+	id := n.drain("region/us-east")
 	n.SetVerdict("web-eu/a@web", policy.Down)
-	n.SetTime(time.Unix(0, n.State().Clock))
-	n.run("drain region/us-east --reason x --force --timeout 1ms", "", 1, "Error: do not power off", "use --no-wait. The drain is still active")
+
+	n.run("drain "+id, "", 1, "Error: do not power off", "add --force", "run meridian drain "+id, "meridian undrain "+id)
+	n.run("drain region/us-east --reason x", "", 1, "Error: do not power off")
+	n.run("drain "+id+" --force", "", 0, "is still needed")
+}
+
+// Ending the drain would not help a service that is down everywhere.
+func TestOutageThatTheDrainHasNoPartIn(t *testing.T) {
+	t.Parallel()
+	const config = `
+pools:
+  - {name: dead-east, region: us-east, monitor: web, endpoints: [{name: a, address: 203.0.113.1}]}
+  - {name: dead-eu, region: eu-central, monitor: web, endpoints: [{name: a, address: 203.0.113.2}]}
+services: [{name: dead.example.com, steer: {failover: [{pool: dead-east}, {pool: dead-eu}]}}]`
+
+	for _, c := range []struct {
+		rate, code int
+		want       string
+	}{
+		{-1, 0, "traffic not measured"},
+		{0, 0, "any measured traffic has left"},
+		{50, 1, "stopped waiting after 1ms"},
+	} {
+		n := newTeamNode(t)
+		n.run("apply -f - --yes --no-probe", config, 0)
+		n.SetVerdict("dead-east/a@web", policy.Down)
+		n.SetVerdict("dead-eu/a@web", policy.Down)
+		n.measure(c.rate, c.rate)
+		n.run("drain region/us-east --reason x --timeout 1ms", "", c.code, c.want, "dead.example.com has no working server")
+	}
 }
 
 // A drain's wait outlasts errors of the node, but not the end of the drain.
@@ -203,8 +308,8 @@ func TestInterruptedDrainStays(t *testing.T) {
 	t.Parallel()
 	n := newTeamNode(t)
 	n.measure(0, 50)
-	out := n.untilWaiting("drain region/us-east --reason x")
-	if want := "The drain is still active; to go on waiting, run meridian drain " + controlsOf(t, n.addr)[0].Id; !strings.Contains(out, want) {
+	out := n.untilWaiting("drain region/us-east --reason x --floor 0.5")
+	if want := "The drain is still active; to go on waiting, run meridian drain " + controlsOf(t, n.addr)[0].Id + " --floor 0.5"; !strings.Contains(out, want) {
 		t.Errorf("got\n%s\nwant %q", out, want)
 	}
 }
