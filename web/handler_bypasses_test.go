@@ -69,6 +69,7 @@ func TestRestoreElsewhereNamesWhatItActivates(t *testing.T) {
 		checkMention(t, res, "notifications: pager", true)
 		checkMention(t, res, "pauses scheduled drills (away)", true)
 		checkMention(t, res, "Serve HTTPS at the names that your sidecars use", true)
+		checkMention(t, res, "meridian cluster show-passphrase", true)
 
 		// The CLI of release 0.9.0 prints only the warnings.
 		fresh := decode[api.ConfigResult](newRig(t).restore(query, file.String()).wantStatus(200))

@@ -57,6 +57,8 @@ func (s *server) restoreTodo(before, after, from *policy.State, restore change.R
 		add("Create tokens, also for the sidecars, and users, TSIG keys and OIDC settings anew.")
 	}
 
+	add("Store the output of meridian cluster show-passphrase, which new backups need. Keep the old passphrase for the old ones.")
+
 	for id, r := range after.Drills.Refs {
 		if r.Real && len(drill.Drains(after, r)) > 0 {
 			add("Failover %s (%s) still has drains in force. For its remaining steps and the way back, see meridian failover show %[1]s.", id, r.Plan.Name)
