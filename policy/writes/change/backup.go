@@ -23,8 +23,8 @@ type Backup struct {
 	Node, Version string
 	TakenAt       time.Time
 	History       bool // include the audit log, reports and finished drills
-	// Passphrase seals the credentials so that another cluster can unseal them. If it is empty, they stay sealed with
-	// the cluster's key.
+	// Passphrase seals the credentials so that another cluster can unseal them. Only tests leave it empty, for a
+	// backup as 0.9.0 wrote it, whose credentials stay sealed with the cluster's key.
 	Passphrase string
 	OfCluster  bool                                             // Passphrase is that of the cluster in the state that is written
 	Salt       []byte                                           // random; required with a passphrase
@@ -166,7 +166,7 @@ func (b Backup) sealWithPassphrase(kept *policy.State, h *backup.Header) error {
 	reseal := func(name string, sealed []byte) ([]byte, error) {
 		value, err := b.Open(name, sealed)
 		if err != nil {
-			return nil, message.Errorf("cannot create the backup: each stored credential must be decrypted to re-encrypt it with your passphrase, and one could not be: %w", err)
+			return nil, message.Errorf("cannot create the backup: each stored credential must be decrypted to re-encrypt it with the passphrase, and one could not be: %w", err)
 		}
 		return key.Seal(name, value), nil
 	}
