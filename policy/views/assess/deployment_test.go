@@ -134,7 +134,7 @@ func (d *deployment) take(step string) {
 	d.now += int64(time.Second)
 	switch verb, pool, _ := strings.Cut(step, " "); verb {
 	case "drain":
-		d.drains[pool] = d.apply(change.PutControl{Target: "pool/" + pool, Action: policy.Drain, ExpiresIn: units.Duration(time.Hour), Force: true})
+		d.drains[pool] = d.apply(change.PutControl{Target: "pool/" + pool, Action: policy.Drain, ExpiresIn: units.Duration(time.Hour), Force: d.state.Feature >= feature.ForcedDrains})
 	case "lift":
 		d.apply(change.DeleteControl{ID: d.drains[pool]})
 	case "ramp":
