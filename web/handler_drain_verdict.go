@@ -90,7 +90,8 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 	if v.AwaitsDestination {
 		facts.Obstacles = append(facts.Obstacles, s.display(v.Problem))
 	}
-	if len(a.Outages) > 0 && s.couldEndOutage(state, v.ID) {
+	a.Needed = len(a.Outages) > 0 && s.couldEndOutage(state, v.ID)
+	if a.Needed {
 		facts.Obstacles = append(facts.Obstacles, a.Outages...)
 	} else { // a broken server can always be rebooted
 		facts.Caveats = append(facts.Caveats, a.Outages...)

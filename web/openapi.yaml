@@ -7736,6 +7736,7 @@ components:
         local: {type: boolean, description: 'This is a break-glass drain, active only on this node.', x-default: false}
         giveWay: {type: boolean, description: The drain gives way when nothing else works.}
         outages: {type: array, items: {type: string}, description: 'Services that use the target and have no working, undrained endpoint, a sentence for each of the first 10. While there are any, it is not safe to power off.'}
+        needed: {type: boolean, description: 'Ending the drain would end one of its `outages`. Only with a `verdict`.'}
         gaveWay: {type: boolean, description: 'The drain has given way, so the target gets clients.'}
         ineffective: {type: string, description: 'Why a share or the current step leaves the target more clients than `kept` says. Absent if it has its effect. Only in GET responses.'}
         partlyEffective: {type: boolean, description: 'It is `ineffective`, but moves some clients.'}

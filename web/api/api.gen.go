@@ -1890,6 +1890,9 @@ type Control struct {
 	// Local This is a break-glass drain, active only on this node.
 	Local bool `json:"local,omitempty,omitzero"`
 
+	// Needed Ending the drain would end one of its `outages`. Only with a `verdict`.
+	Needed bool `json:"needed,omitempty,omitzero"`
+
 	// Outages Services that use the target and have no working, undrained endpoint, a sentence for each of the first 10. While there are any, it is not safe to power off.
 	Outages []string `json:"outages,omitempty,omitzero"`
 
@@ -2038,6 +2041,9 @@ type ControlCreated struct {
 
 	// Local This is a break-glass drain, active only on this node.
 	Local bool `json:"local,omitempty,omitzero"`
+
+	// Needed Ending the drain would end one of its `outages`. Only with a `verdict`.
+	Needed bool `json:"needed,omitempty,omitzero"`
 
 	// Nodes The progress of each node.
 	Nodes []Publication `json:"nodes"`

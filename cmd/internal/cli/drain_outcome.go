@@ -108,6 +108,8 @@ func (wait *drainWait) checkCanSucceed(v api.Control) error {
 	switch w := v.Window; {
 	case len(v.Outages) > 0 && v.GaveWay:
 		return fmt.Errorf("do not power off %s: some clients get no working server anywhere else:\n  %s\nIf you mean that, use --no-wait", v.Target, strings.Join(v.Outages, "\n  "))
+	case v.Needed && !wait.acceptsOutage:
+		return fmt.Errorf("do not power off %s: some clients get no working server anywhere else:\n  %s\nTo accept that, add --force", v.Target, strings.Join(v.Outages, "\n  "))
 	case !closed && !v.ExpiresAt.IsZero() && v.ExpiresAt.Before(w.ClosesAt):
 		return fmt.Errorf("do not power off %s: the drain ends at %s, but answers stay cached until %s; repeat it with a longer --for", v.Target, cmdutil.FormatTime(v.ExpiresAt), cmdutil.FormatTime(w.ClosesAt))
 	case v.Verdict == nil && closed && (wait.measureAll || v.Tail != nil):

@@ -251,6 +251,22 @@ func TestOutageThatNobodyHasAccepted(t *testing.T) {
 	n.run("drain "+id+" --force", "", 0, "is still needed")
 }
 
+// Each cached answer that expires during the wait sends more clients to a dead server.
+func TestOutageEndsTheWaitAtOnce(t *testing.T) {
+	t.Parallel()
+	for _, open := range []bool{true, false} {
+		n := newTeamNode(t)
+		n.measure(50, 50)
+		n.drain("region/us-east")
+		if open {
+			n.SetTime(time.Unix(0, n.State().Clock))
+		}
+
+		n.SetVerdict("web-eu/a@web", policy.Down)
+		n.run("drain region/us-east --reason x --timeout 1ms", "", 1, "Error: do not power off", "no working server", "meridian undrain")
+	}
+}
+
 // Ending the drain would not help a service that is down everywhere.
 func TestOutageThatTheDrainHasNoPartIn(t *testing.T) {
 	t.Parallel()
