@@ -122,6 +122,7 @@ var questions = map[string][]question{
 	"cli/sidecarcmd setup.askAddresses": {{goesOn: "it asks for a value, and a script fails without --addr"}},
 	"setup machine.ask":                 {{goesOn: "it asks for a value, and a script fails without --address"}},
 	"setup initAgain":                   {{goesOn: "it asks nothing, and only keeps the join token out of logs"}},
+	"setup machine.fetchPassphrase":     {{goesOn: "it asks nothing, and only keeps the backup passphrase out of logs"}},
 
 	"cli/accesscmd newSecret.read":      {{goesOn: readsInput}},
 	"cli/cmdutil PassphraseSource.Read": {{goesOn: readsInput}},
