@@ -17,8 +17,8 @@ type Backup struct {
 	Dir string `json:"dir,omitempty"`
 	// Every is the time between backups: 1m to 720h. Default `24h`.
 	Every units.Duration `json:"every,omitempty"`
-	// Keep is how many of its own backups the node keeps: 1 to 1000. It never deletes another node's files. Default
-	// `7`.
+	// Keep is how many of its own backups the node keeps: 1 to 1000. After a restore it keeps one more, until the next is
+	// due. It never deletes the files of another node or cluster. Default `7`.
 	Keep int `json:"keep,omitempty"`
 	// History includes the audit log in each backup.
 	History bool `json:"history,omitempty"`
