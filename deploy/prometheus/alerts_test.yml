@@ -122,7 +122,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, pool: web}
             exp_annotations:
               summary: "Pool web fails 50% of its probes"
-              description: "Run `meridian get health`. The pool's clients leave only if its monitor sets `maxFailureRate`."
+              description: "Run `meridian get health`. The pool's clients leave only if another pool is clearly better."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpoolunreliable
       - {alertname: MeridianPoolUnreliable, eval_time: 130m}
 
