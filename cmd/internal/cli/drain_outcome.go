@@ -213,6 +213,11 @@ func targetsWithout(cfg *policy.Config, v api.Control, except []string) []string
 // windowOutcome is the outcome of a drain whose TTL window is open.
 func (wait *drainWait) windowOutcome(v api.Control) drainOutcome {
 	w := v.Window
+	if w.ClosesAt.Sub(wait.shownClose).Abs() < time.Second { // the round trips between nodes move it a little
+		w.ClosesAt = wait.shownClose
+	}
+	wait.shownClose = w.ClosesAt
+
 	text := windowText(w, v.Covers, wait.live)
 	serves := func(n api.NodeWindow) bool { return n.Reachable && len(n.StillServed) > 0 }
 

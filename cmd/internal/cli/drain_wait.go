@@ -43,9 +43,10 @@ type drainWait struct {
 	requireSafe   bool // the verdict quiet is not enough
 	acceptsOutage bool // the clients may leave for servers that do not work
 
-	live         bool     // the progress is shown on a terminal
-	shownPercent int      // of the traffic, in the last line of progress; 0 if there was none
-	alternatives []string // the targets to drain instead, if a primary stays
+	live         bool      // the progress is shown on a terminal
+	shownPercent int       // of the traffic, in the last line of progress; 0 if there was none
+	shownClose   time.Time // of the TTL window, in the last line of progress
+	alternatives []string  // the targets to drain instead, if a primary stays
 }
 
 // excuse returns the line that says why nobody waits for a new drain, or "" if the command should wait.

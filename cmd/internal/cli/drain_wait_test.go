@@ -394,6 +394,21 @@ func TestProgressShowsOnlyRealChanges(t *testing.T) {
 	}
 }
 
+func TestProgressIgnoresJitterOfTheWindow(t *testing.T) {
+	var wait drainWait
+	line := func(millis int64) string {
+		return wait.windowOutcome(api.Control{Window: api.Window{State: api.WindowStateDraining, ClosesAt: time.UnixMilli(millis)}}).text
+	}
+
+	first := line(9990)
+	if got := line(10010); got != first {
+		t.Errorf("after 20 ms of jitter the line is %q, want %q", got, first)
+	}
+	if got := line(12000); got == first {
+		t.Errorf("the line stays %q although the window closes 2 s later", got)
+	}
+}
+
 func TestWindowTexts(t *testing.T) {
 	node := func(name string, reachable, published bool) api.NodeWindow {
 		n := api.NodeWindow{Node: name, Reachable: reachable}
