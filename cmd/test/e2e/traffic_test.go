@@ -224,7 +224,7 @@ func testTrafficLeaves(t *testing.T, server string) {
 
 	out = drain(2 * trafficTTL)
 	t.Logf("with a dead source:\n%s", out)
-	if strings.Contains(out, poweredOff) || !strings.Contains(out, "has been silent") {
+	if strings.Contains(out, poweredOff) || !strings.Contains(out, "is silent") {
 		t.Error("the dead source went unnoticed")
 	}
 
