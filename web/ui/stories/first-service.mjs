@@ -89,7 +89,7 @@ export default {
 
       await f.save('Create service')
       await s.sees(page.getByText('gtm.example.net. 3600 NS ns3.gtm.example.net.'))
-      assert.equal((await f.stored('/monitors/www')).http.host, 'www.example.net')
+      assert.equal((await f.stored('/monitors/www')).http.host, 'www.example.net:8000')
       await s.look(page, 'records to add')
     })
     await s.step('the full form takes over what was entered', async () => {

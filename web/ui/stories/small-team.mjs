@@ -49,7 +49,7 @@ export default {
       }
     }
 
-    await s.step('Health has two servers, and the sidebar eight pages', async () => {
+    await s.step('Health has two servers, and the sidebar nine pages', async () => {
       await visit(
         'at rest',
         '/services',
@@ -61,7 +61,7 @@ export default {
       )
       await s.sees(row.getByText('api.example.com, shop.example.com, www.example.com'))
       assert.equal(await table.locator('[data-index]').count(), 2)
-      assert.equal(await page.locator('a.navitem').count(), 8)
+      assert.equal(await page.locator('a.navitem').count(), 9)
 
       await s.put('PUT', '/templates/east', { name: 'east', steer: { pool: 'www-us-east' } })
       await s.sees(page.getByRole('link', { name: 'Templates' }))
