@@ -2,7 +2,6 @@ package change
 
 import (
 	"encoding/json"
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -71,10 +70,10 @@ func pageOrigin(from *policy.State) PageOrigin {
 
 		for _, n := range from.Nameservers(z, z.Name) {
 			if len(n.Addresses) == 0 {
-				add(&nameservers, net.JoinHostPort(n.Name.String(), "53"))
+				add(&nameservers, n.Name.String()+":53")
 			}
 			for _, a := range n.Addresses {
-				add(&nameservers, net.JoinHostPort(a.String(), "53"))
+				add(&nameservers, netip.AddrPortFrom(a, 53).String())
 			}
 		}
 	}
