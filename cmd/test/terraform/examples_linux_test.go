@@ -30,6 +30,7 @@ func TestDocsExamples(t *testing.T) {
 	harness.RequireProgram(t, program)
 	c := startCluster(t, 3, harness.NewNamespace(t, "tofu"))
 	call(c, http.MethodPost, "/tokens", `{"name":"reviewer","role":"editor"}`) // a review rule needs someone to approve
+	call(c, http.MethodDelete, "/safety-rules/keep-names", "")                 // it is one of the examples
 	s := newStack(t, c)
 	type example struct{ page, text string }
 	var examples, last []example

@@ -55,12 +55,15 @@ func TestRenames(t *testing.T) {
 	s.edit(`"renamed"`, `"extra"`)
 
 	t.Log("An endpoint replaces the records that it puts in the service's way, but only if asked.")
-	call(c, http.MethodPut, "/zones/example.com/rrsets/c.example.com/AAAA", `{"ttl":60,"records":["2001:db8::99"]}`)
+	s.edit(`"192.0.2.1"`, `"2001:db8::1"`)
 	s.edit(`"192.0.2.2"`, `"2001:db8::2"`)
-	contains(t, s.applyFails(), "set replace_records = true", "belongs on this meridian_endpoint")
-	s.edit(`"2001:db8::2"`, "\"2001:db8::2\"\n  replace_records = true")
 	s.apply()
-	contains(t, call(c, http.MethodGet, "/zones/example.com/rrsets", ""), "!2001:db8::99")
+	call(c, http.MethodPut, "/zones/example.com/rrsets/c.example.com/A", `{"ttl":60,"records":["192.0.2.99"]}`)
+	s.edit(`"2001:db8::2"`, `"192.0.2.2"`)
+	contains(t, s.applyFails(), "set replace_records = true", "belongs on this meridian_endpoint")
+	s.edit(`"192.0.2.2"`, "\"192.0.2.2\"\n  replace_records = true")
+	s.apply()
+	contains(t, call(c, http.MethodGet, "/zones/example.com/rrsets", ""), "!192.0.2.99")
 }
 
 func TestExportDestroysRecordSetsFirst(t *testing.T) {
