@@ -53,6 +53,7 @@ type Shipper struct {
 	settled  map[string]bool        // the files that have shown a client, or were reported for showing none
 	noClient map[string]string      // by file: a request without a client in the current period
 	probes   map[netip.Addr]float64 // by member: the connections taken for probes, less those that were due since
+	hasAgent map[string]bool        // the logs in which a probe's User-Agent has appeared
 	replay   *replay                // nil once the log is known to be live
 	behind   bool                   // the current period may have lines from long ago
 	recent   []total                // the latest periods without a gap, oldest first
@@ -179,6 +180,7 @@ func (s *Shipper) Count(file, line string) {
 		s.settled = map[string]bool{}
 		s.noClient = map[string]string{}
 		s.probes = map[netip.Addr]float64{}
+		s.hasAgent = map[string]bool{}
 	}
 	if s.replay != nil {
 		s.replay.add(line)
@@ -215,6 +217,10 @@ func (s *Shipper) Count(file, line string) {
 // isTraffic reports whether a request is neither marked, a probe nor for an ignored path. The caller must hold s.mu.
 func (s *Shipper) isTraffic(line Line, r accesslog.Request) bool {
 	line.Mark, line.Probe = findMark(line.Text), s.isProbe(r)
+	if r.Probe {
+		s.hasAgent[line.Log] = true
+	}
+
 	ignored := r.Path != "" && slices.Contains(s.IgnoredPaths, r.Path)
 	if ignored && line.Mark == "" && !line.Probe && r.Path != "/" { // the root is what a marked request asks for
 		return false
@@ -224,7 +230,7 @@ func (s *Shipper) isTraffic(line Line, r accesslog.Request) bool {
 	if s.Witness != nil {
 		marked = s.Witness(line, r)
 	}
-	return !marked && !line.Probe && !ignored && !s.takeBareProbe(r)
+	return !marked && !line.Probe && !ignored && !s.takeUnlabelledProbe(line.Log, r)
 }
 
 // isProbe reports whether a request is a probe. Clients can share a member's address. So without a User-Agent, it must be for a
@@ -233,10 +239,12 @@ func (s *Shipper) isProbe(r accesslog.Request) bool {
 	return r.Probe || (slices.Contains(s.Probers, r.Client) && r.Path != "/" && slices.Contains(s.ProbePaths, r.Path))
 }
 
-// takeBareProbe reports whether a connection without a request counts as a probe. Those of a member do, up to the rate at which
-// it sends probes. The caller must hold s.mu.
-func (s *Shipper) takeBareProbe(r accesslog.Request) bool {
-	return slices.Contains(s.Probers, r.Client) && !strings.HasPrefix(r.Path, "/") && s.takeCredit(r.Client)
+// takeUnlabelledProbe reports whether a line that a client could also cause counts as a probe: a connection without a request,
+// or a request for a monitored root in a log without the User-Agent. Those of a member do, up to the rate at which it sends
+// probes. The caller must hold s.mu.
+func (s *Shipper) takeUnlabelledProbe(log string, r accesslog.Request) bool {
+	root := r.Path == "/" && !s.hasAgent[log] && slices.Contains(s.ProbePaths, "/")
+	return slices.Contains(s.Probers, r.Client) && (root || !strings.HasPrefix(r.Path, "/")) && s.takeCredit(r.Client)
 }
 
 // mayBeProbe reports whether a request that counts as traffic may still be a probe, in a log without the User-Agent or

@@ -114,6 +114,42 @@ func TestProbesInALogOfConnections(t *testing.T) {
 	}
 }
 
+// HAProxy's default log has no User-Agent. If its probes counted as traffic, no drain of a small server would succeed.
+func TestProbesOfTheRootWithoutAUserAgent(t *testing.T) {
+	request := func(client, agent string) string {
+		return client + ` - - [02/Jan/2026:03:04:05 +0000] "GET / HTTP/1.1" 200 3 "-" "` + agent + `"`
+	}
+
+	for _, c := range []struct {
+		client, monitored string
+		hasAgent          bool
+		perSecond, want   int
+	}{
+		{"192.0.2.53", "/", false, 2, 0},
+		{"192.0.2.53", "/", false, 7, 5},
+		{"192.0.2.53", "/", true, 2, 2},
+		{"192.0.2.53", "/healthz", false, 2, 2},
+		{"91.10.3.77", "/", false, 2, 2},
+	} {
+		s := Shipper{ProbePaths: []string{c.monitored}, Probers: []netip.Addr{netip.MustParseAddr("192.0.2.53")}, ProbeRate: 2}
+		if c.hasAgent {
+			s.Count("a.log", request("192.0.2.53", "meridian-probe/1 (+health check)"))
+		}
+
+		var counts map[int64]int
+		for now := range int64(100) {
+			for range c.perSecond {
+				s.Count("a.log", request(c.client, "-"))
+			}
+			counts, _ = finish(&s, now, now+1, true)
+		}
+
+		if counts[99] != c.want {
+			t.Errorf("%+v: the last second has %v", c, counts)
+		}
+	}
+}
+
 func TestCountsErrorsOfRealRequestsOnly(t *testing.T) {
 	s := Shipper{ProbePaths: []string{"/", "/healthz"}, Probers: []netip.Addr{netip.MustParseAddr("192.0.2.53")}, ProbeRate: 1}
 	for range 7 {
@@ -135,8 +171,8 @@ func TestCountsErrorsOfRealRequestsOnly(t *testing.T) {
 			measured += o.Count
 		}
 	}
-	if all != 56 || measured != 28 || failed != 21 {
-		t.Errorf("got %d requests, %d with a status and %d errors; want 56, 28 and 21", all, measured, failed)
+	if all != 49 || measured != 28 || failed != 21 {
+		t.Errorf("got %d requests, %d with a status and %d errors; want 49, 28 and 21", all, measured, failed)
 	}
 }
 
