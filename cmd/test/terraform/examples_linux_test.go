@@ -54,7 +54,7 @@ func TestDocsExamples(t *testing.T) {
 	for _, e := range examples {
 		t.Run(filepath.Base(e.page), func(t *testing.T) {
 			s := &stack{t, c, s.dir, s.ns, s.env}
-			s.write(exampleHCL(t, e.text))
+			s.write(exampleHCL(t, e.text) + `provider "meridian" { no_probe = true }` + "\n") // some have private addresses
 			defer s.destroy()
 			s.apply()
 			s.planIsEmpty()
