@@ -53,15 +53,15 @@ type Guard struct {
 	mu          sync.Mutex
 	seen        map[string]sighting // by member ID
 	leader      string              // the label of the leader that other nodes follow
-	verdict     verdict
+	decision    decision
 	stored      bool // the node serves the state from its disk, and has not been up to date since its start
 	withholding bool
 	waking      bool
 	confirmed   bool
 }
 
-// A verdict says whether the node should withhold its answers. Both fields imply that other nameservers answer.
-type verdict struct {
+// A decision says whether the node should withhold its answers. Both fields imply that other nameservers answer.
+type decision struct {
 	overdue bool // it has missed changes for Grace
 	missed  bool // it has missed changes
 }
@@ -103,7 +103,7 @@ func (g *Guard) step(ctx context.Context) {
 	resuming := g.Withholding() && time.Since(g.overdueAt) <= resumeWithin
 	allFailed := intake.DiskFailed && !found.diskWorks // the others may stop at any change
 	spare := !allFailed && g.zones.canSpare(s, g.Peers.Self(), found.answering)
-	g.conclude(found.leader, verdict{overdue: spare && (overdue || resuming), missed: spare && found.missed})
+	g.conclude(found.leader, decision{overdue: spare && (overdue || resuming), missed: spare && found.missed})
 
 	g.statusPoller.Poll(ctx, find.Voters(s, g.Peers.Self()), statusLifetime, g.askStatus)
 	if found.missed {
@@ -229,22 +229,22 @@ func (g *Guard) noteUpToDate() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	g.leader, g.verdict, g.stored = "", verdict{}, false
+	g.leader, g.decision, g.stored = "", decision{}, false
 	g.enforce()
 }
 
 // conclude records what a step has found, and puts it into effect.
-func (g *Guard) conclude(leader string, v verdict) {
+func (g *Guard) conclude(leader string, v decision) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	g.leader, g.verdict = leader, v
+	g.leader, g.decision = leader, v
 	g.enforce()
 }
 
 // enforce stops or resumes the answers. The caller must hold g.mu.
 func (g *Guard) enforce() {
-	withhold := g.verdict.overdue || (g.stored && g.verdict.missed)
+	withhold := g.decision.overdue || (g.stored && g.decision.missed)
 	if withhold == g.withholding {
 		return
 	}
